@@ -61,7 +61,7 @@ class VolumeBackup {
     parent_ = ReadOrEmpty(parent_file);
     const bool has_parent = !parent_.empty();
     absl::Status status = LivePasses();
-    // restic reports a lost tree of the parent as an unreadable file.
+    // restic reports lost data of the parent as an unreadable file.
     if (absl::IsAborted(status) && has_parent) {
       parent_.clear();
       status = LivePasses();
@@ -188,6 +188,7 @@ class VolumeBackup {
       status = repository_.WriteDraft(BackupTool(), draft_);
     }
     if (!status.ok() && !absl::IsAborted(status)) return status;
+    if (!status.ok() && !parent_.empty()) repository_.WarnOfDamageIn(parent_);
     absl::Status marked =
         ReadAttributes(worker_.order().volume_dir(), /*again=*/false);
     if (marked.ok()) marked = MarkChanges();

@@ -390,7 +390,8 @@ class Copier final : public PosixVolumeCopier {
                         result.error()));
     if (!worker.done || !find_writers_) return;
     if (result.error().empty()) return worker.done(std::move(result));
-    worker.done(absl::UnknownError(result.error()));
+    worker.done(result.found_damage() ? absl::DataLossError(result.error())
+                                      : absl::UnknownError(result.error()));
   }
 
   void Warn(absl::string_view message) {

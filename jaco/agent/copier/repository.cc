@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -374,9 +375,9 @@ absl::Status Repository::WriteDraft(Tool tool, std::string& id) {
     return status.ok() && !is_on_peer_ ? CheckFreeSpace() : status;
   };
   const auto exit = RunWhenFree(tool, kLockAttemptsMax);
+  if (!id.empty()) drafts_.push_back(id);
   if (has_stalled || HasLostLock(exit))
-    return Discard(std::exchange(id, ""),
-                   absl::StrCat("it has lost its lock on repository ",
+    return Discard(absl::StrCat("it has lost its lock on repository ",
                                 row_.name(), "; check the nodes' clocks"));
   const absl::Status status = Explain(exit);
   return status.ok() && id.empty()
@@ -423,44 +424,55 @@ absl::Status Repository::CheckComplete(const std::string& draft_id) {
     if (packs.ok()) packs = CheckIndexedPacks();
   }
   if (!packs.ok() && !absl::IsDataLoss(packs)) return packs;
+  // A pack that a check has found corrupt may have the right size.
+  const bool is_suspect = !packs.ok() || jobs::IsDamaged(row_);
   // This command reads the draft's trees, and looks up its data in the index.
   Tool stats = {{"stats", "--mode=raw-data", draft_id}};
-  if (!packs.ok()) stats.arguments.emplace_back("--no-cache");
+  if (is_suspect) stats.arguments.emplace_back("--no-cache");
   const auto exit = RunWhenFree(stats, kCommitAttemptsMax);
   absl::Status status = Explain(exit);
-  if (packs.ok()) {
+  if (!is_suspect) {
     if (!absl::IsUnknown(status) || !FailedWith(exit, " not found"))
       return status;
-    return Discard(draft_id,
-                   absl::StrCat(DescribeDamage(status), "; back up again"));
+    return Discard(ReportDamage(status) + "; back up again");
   }
-  // Only reading the draft shows whether it needs a faulty pack.
+  // Only reading the draft shows whether it needs a faulty pack. Unlike zip,
+  // tar refuses some names of attributes.
   if (status.ok())
-    status =
-        Explain(RunWhenFree({{"dump", draft_id, "/"}}, kCommitAttemptsMax));
-  if (status.ok())
-    worker_.Warn(
-        absl::StrCat("this backup is complete, but ", DescribeDamage(packs)));
+    status = Explain(RunWhenFree({{"dump", "--archive=zip", draft_id, "/"}},
+                                 kCommitAttemptsMax));
+  if (status.ok() && !packs.ok())
+    worker_.Warn("this backup is complete, but " + ReportDamage(packs));
   if (!absl::IsUnknown(status)) return status;
-  return Discard(
-      draft_id,
-      absl::StrCat(DescribeDamage(packs),
-                   "; put the pack back as it was, or give up its data in all "
-                   "backups with `restic rebuild-index`, and back up again"));
+  return Discard(ReportDamage(packs.ok() ? status : packs) +
+                 "; put the pack back as it was, or give up its data in all "
+                 "backups by moving it away and running `restic "
+                 "rebuild-index`, and back up again");
 }
 
-std::string Repository::DescribeDamage(const absl::Status& cause) const {
-  return absl::StrCat("repository ", row_.name(), jobs::kRepositoryDamage,
-                      cause.message(), ")");
+void Repository::WarnOfDamageIn(const std::string& snapshot_id) {
+  const auto exit = RunWhenFree({{"stats", "--mode=raw-data", snapshot_id}},
+                                kLockAttemptsMax);
+  if (FailedWith(exit, " not found") || FailedWith(exit, "no such file") ||
+      FailedWith(exit, "does not exist"))
+    worker_.Warn("this backup is complete, but " + ReportDamage(Explain(exit)));
 }
 
-// The draft may lack data, and would then fail every check.
-absl::Status Repository::Discard(const std::string& draft_id,
-                                 const std::string& reason) {
+std::string Repository::ReportDamage(const absl::Status& cause) {
+  worker_.result().set_found_damage(true);
+  return absl::StrCat("repository ", row_.name(),
+                      " has missing or corrupt data (", cause.message(), ")");
+}
+
+// The drafts may lack data, and would then fail every check.
+absl::Status Repository::Discard(const std::string& reason) {
   std::string error = "the backup was discarded, because " + reason;
-  if (!draft_id.empty() && !Run({{"forget", draft_id}}).ok())
-    absl::StrAppend(&error, "; remove its draft with `restic forget ", draft_id,
-                    "`");
+  Tool forget = {std::exchange(drafts_, {})};
+  if (forget.arguments.empty()) return absl::DataLossError(error);
+  forget.arguments.insert(forget.arguments.begin(), "forget");
+  if (!Run(forget).ok())
+    absl::StrAppend(&error, "; remove its drafts with `restic ",
+                    absl::StrJoin(forget.arguments, " "), "`");
   return absl::DataLossError(error);
 }
 

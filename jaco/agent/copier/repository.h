@@ -4,6 +4,7 @@
 #define JACO_AGENT_COPIER_REPOSITORY_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -53,6 +54,8 @@ class Repository {
   // Durably turns a draft into a backup, and adds it to the worker's result.
   // Fails with kDataLoss if the repository lacks any of the draft's data.
   absl::Status Commit(const std::string& draft_id, const std::string& tags);
+  // Warns if the repository lacks a part of an earlier snapshot.
+  void WarnOfDamageIn(const std::string& snapshot_id);
   // Makes the writes durable, which restic does not do over SFTP.
   absl::Status Sync() const;
 
@@ -68,9 +71,10 @@ class Repository {
   absl::Status CheckIndexedPacks();
   // Discards the draft and fails with kDataLoss if it cannot be restored.
   absl::Status CheckComplete(const std::string& draft_id);
-  std::string DescribeDamage(const absl::Status& cause) const;
-  // Removes the draft, and returns the backup's error.
-  absl::Status Discard(const std::string& draft_id, const std::string& reason);
+  // Marks the damage in the worker's result, and returns its description.
+  std::string ReportDamage(const absl::Status& cause);
+  // Removes this step's drafts, and returns the backup's error.
+  absl::Status Discard(const std::string& reason);
   absl::Status Explain(const absl::StatusOr<ToolExit>& exit) const;
 
   Worker& worker_;
@@ -80,6 +84,7 @@ class Repository {
   bool has_lost_connection_ = false;
   std::string directory_;  // Set if the repository is on this node.
   std::string ca_file_;
+  std::vector<std::string> drafts_;
 };
 
 }  // namespace jaco::agent::copier

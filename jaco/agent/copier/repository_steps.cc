@@ -33,9 +33,6 @@ namespace {
 
 constexpr char kClusterBackupFile[] = "cluster.backup";
 constexpr size_t kForgetBatchMax = 1000;
-// Each day's check reads another part of the data, unless there is little.
-constexpr int64_t kCheckParts = 7;
-constexpr uint64_t kFullCheckBytesMax = uint64_t{10} << 30;
 
 // Runs the command-line client against this node's server.
 absl::StatusOr<std::string> RunClient(const Worker& worker,
@@ -129,24 +126,12 @@ int64_t WallClockMs() {
   return Nanoseconds(absl::GetCurrentTimeNanos()).milliseconds();
 }
 
-std::string ReadDataOption(const Backups& all, int64_t now_ms) {
-  std::set<std::string> seen;
-  uint64_t bytes = 0;
-  for (const Backup& backup : all) {
-    if (seen.insert(backup.series).second) bytes += backup.snapshot.bytes();
-  }
-  if (bytes <= kFullCheckBytesMax) return "--read-data";
-  const int64_t day = now_ms / Seconds(24 * 3600).milliseconds();
-  return absl::StrCat("--read-data-subset=", day % kCheckParts + 1, "/",
-                      kCheckParts);
-}
-
 // The check is long, and its lock would block backups, also for 30 minutes
 // after this node has failed. A backup that ends meanwhile can cause a false
 // error.
 absl::Status VerifyData(Repository& repository, const Backups& all,
-                        int64_t now_ms) {
-  const Tool check = {{"check", "--no-lock", ReadDataOption(all, now_ms)}};
+                        const std::string& read_option) {
+  const Tool check = {{"check", "--no-lock", read_option}};
   const absl::Status status = repository.Run(check);
   if (!absl::IsUnknown(status)) return status;
   const auto after = repository.List();
@@ -240,11 +225,14 @@ absl::Status ListBackups(Worker& worker, Repository& repository) {
 absl::Status CheckBackups(Worker& worker, Repository& repository) {
   auto all = repository.List();
   if (!all.ok()) return all.status();
-  const absl::Status checked = VerifyData(repository, *all, WallClockMs());
+  const jobs::BackupRepository& row = worker.step().repository();
+  const absl::Status checked =
+      VerifyData(repository, *all, ReadDataOption(*all, row, WallClockMs()));
+  worker.result().set_found_damage(
+      absl::StrContains(checked.message(), "repository contains errors"));
   if (!checked.ok()) return checked;
   all = repository.List();  // The check may have taken hours.
   if (!all.ok()) return all.status();
-  const jobs::BackupRepository& row = worker.step().repository();
   *worker.result().mutable_changes() =
       ChangesOf(*all, row, ExpiredSnapshots(*all, row, WallClockMs()));
   AddListed(*all, worker.step(), worker.result());

@@ -292,6 +292,25 @@ absl::StatusOr<Backup> ChooseBackup(const Backups& all,
   return found[0];
 }
 
+std::string ReadDataOption(const Backups& all,
+                           const jobs::BackupRepository& repository,
+                           int64_t now_ms) {
+  // Each day's check reads another part of the data, unless there is little.
+  constexpr int64_t kCheckParts = 7;
+  constexpr uint64_t kFullCheckBytesMax = uint64_t{10} << 30;
+  std::set<std::string> seen;
+  uint64_t bytes = 0;
+  for (const Backup& backup : all) {
+    if (seen.insert(backup.series).second) bytes += backup.snapshot.bytes();
+  }
+  // Another part could pass, and so end the report of the damage.
+  if (bytes <= kFullCheckBytesMax || jobs::IsDamaged(repository))
+    return "--read-data";
+  const int64_t day = now_ms / Seconds(24 * 3600).milliseconds();
+  return absl::StrCat("--read-data-subset=", day % kCheckParts + 1, "/",
+                      kCheckParts);
+}
+
 std::vector<std::string> ExpiredSnapshots(Backups all,
                                           const jobs::BackupRepository& policy,
                                           int64_t now_ms) {

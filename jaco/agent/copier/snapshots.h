@@ -62,6 +62,11 @@ absl::StatusOr<Backup> ChooseBackup(const Backups& all,
                                     const jobs::VolumeStep& step,
                                     const jobs::VolumeStep::Item& item);
 
+// Returns the option that tells `restic check` which data to read today.
+std::string ReadDataOption(const Backups& all,
+                           const jobs::BackupRepository& repository,
+                           int64_t now_ms);
+
 // Returns the IDs of the snapshots that no series keeps, and of unused drafts.
 std::vector<std::string> ExpiredSnapshots(Backups all,
                                           const jobs::BackupRepository& policy,

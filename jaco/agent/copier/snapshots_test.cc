@@ -71,6 +71,18 @@ TEST_F(SnapshotsTest, RestoresOnlyFinishedBackupsOfTheSameName) {
   }
 }
 
+TEST_F(SnapshotsTest, ALargeRepositoryIsReadInPartsUnlessItIsDamaged) {
+  Add('1', 1, VolumeTags("a", "db"));
+  Backups all = All();
+  EXPECT_EQ(ReadDataOption(all, policy_, kNowMs), "--read-data");
+  all[0].snapshot.set_bytes(uint64_t{11} << 30);
+  EXPECT_EQ(ReadDataOption(all, policy_, kNowMs), "--read-data-subset=3/7");
+  jobs::CopyStatus& check = *policy_.add_statuses();
+  check.set_kind(jobs::COPY_KIND_PRUNE);
+  check.set_is_damaged(true);
+  EXPECT_EQ(ReadDataOption(all, policy_, kNowMs), "--read-data");
+}
+
 TEST_F(SnapshotsTest, ALongListHasTheNewestOfEachVolumeInTheNamespace) {
   Add('1', 0, VolumeTags("a", "old"));
   for (int i = 1; i < 600; ++i) Add('2', i, VolumeTags("a", "db"));

@@ -210,6 +210,7 @@ void StepRunner::Copy(Run& run) {
           const absl::string_view error = result.status().message();
           run.result.set_error(error.empty() ? "the copy has failed"
                                              : EventText(error));
+          run.result.set_found_damage(absl::IsDataLoss(result.status()));
         }
         finish();
       });

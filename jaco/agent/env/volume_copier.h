@@ -54,6 +54,7 @@ class VolumeCopier {
   // and may hold the remains of an earlier attempt. A peer may get its grant a
   // little later. On success, the copy is durable. A BACKUP or a REFRESH has
   // all its volumes as of one instant, and the final step of a MOVE is exact.
+  // Fails with kDataLoss only if the repository has missing or corrupt data.
   virtual void Run(
       jobs::VolumeStep step,
       absl::AnyInvocable<void(absl::StatusOr<jobs::VolumeResult>)> done) = 0;

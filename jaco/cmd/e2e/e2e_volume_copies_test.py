@@ -576,8 +576,32 @@ class VolumeCopiesTest(ContainersTest):
     (self.path() / 'large').write_bytes(os.urandom(1 << 20))
     time.sleep(2.1)  # The volume looks idle from now on.
     self.volume('backup', 'rows')
+    # Otherwise the next backup would store the lost tree again.
+    (self.path() / 'text').write_text('changed')
+    time.sleep(2.1)
     min(repository.glob('data/*/*'),
         key=lambda pack: pack.stat().st_size).unlink()
+    self.restic(repository, 'rebuild-index')
+    self.assertIn('missing or corrupt', self.volume('backup', 'rows'))
+    wait('the warning',
+         lambda: 'may be lost' in self.node.jaco('doctor').stdout)
+    self.volume('restore', 'rows', '--accept-loss')
+
+  def test_no_backup_uses_a_pack_that_a_check_has_found_corrupt(self):
+    repository = self.begin_with_repository()
+    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    self.volume('backup', 'rows')
+    pack = max(repository.glob('data/*/*'), key=lambda one: one.stat().st_size)
+    with pack.open('r+b') as file:
+      file.seek(1000)
+      file.write(b'corrupt')
+    self.volume('repository', 'check', 'main', code=1)
+    snapshots = set(os.listdir(repository / 'snapshots'))
+    (self.path() / 'text').write_text('two drafts')
+    self.assertIn('discarded',
+                  self.outcome(self.operate('backup', 'rows'))['Error'])
+    self.assertEqual(set(os.listdir(repository / 'snapshots')), snapshots)
+    pack.unlink()
     self.restic(repository, 'rebuild-index')
     self.volume('backup', 'rows')
     self.volume('restore', 'rows', '--accept-loss')

@@ -87,8 +87,9 @@ using CopyStatuses = google::protobuf::RepeatedPtrField<CopyStatus>;
 const CopyStatus& StatusOf(const CopyStatuses& statuses, CopyKind kind,
                            absl::string_view repository = "");
 
-// Marks the error or warning of a backup that has found its repository damaged.
-inline constexpr char kRepositoryDamage[] = " has missing or corrupt data (";
+inline bool IsDamaged(const BackupRepository& repository) {
+  return StatusOf(repository.statuses(), COPY_KIND_PRUNE).is_damaged();
+}
 
 // Returns the value of the first eight hexadecimal digits, which restic shows.
 uint32_t ShortBackupId(absl::string_view id);

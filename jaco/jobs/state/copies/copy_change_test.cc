@@ -500,16 +500,30 @@ TEST_F(LostBackupsTest, DamageThatABackupFindsStaysUntilACheckPasses) {
     return StatusOf(tables.FindRepository("r")->statuses(), COPY_KIND_PRUNE)
         .error();
   };
-  BackUp("error: 'no space'");
+  BackUp("error: 'cannot read the file \"missing or corrupt data\"'");
   EXPECT_EQ(check_error(), "");
   for (const char* field : {"error", "warning"}) {
-    BackUp(absl::StrCat(field, ": 'r", kRepositoryDamage, "pack 1)'"));
+    BackUp(absl::StrCat(field, ": 'pack 1' found_damage: true"));
     for (size_t i = 0; i <= kActiveOperationsMax; ++i) BackUp("");
     EXPECT_THAT(check_error(), HasSubstr("may be lost"));
     EXPECT_TRUE(Prunes("321"));
     FinishStep("is_final: true");
     EXPECT_EQ(check_error(), "");
   }
+}
+
+TEST_F(LostBackupsTest, DamageOutlastsChecksThatFailForOtherReasons) {
+  const auto is_damaged_after = [&](const std::string& result) {
+    StartCheck();
+    FinishStep(result);
+    return IsDamaged(*tables.FindRepository("r"));
+  };
+  EXPECT_FALSE(is_damaged_after("error: 'locked'"));
+  EXPECT_TRUE(is_damaged_after("error: 'pack 1' found_damage: true"));
+  EXPECT_TRUE(is_damaged_after("error: 'locked'"));
+  EXPECT_TRUE(Prunes("321"));
+  FinishStep("is_final: true");
+  EXPECT_FALSE(IsDamaged(*tables.FindRepository("r")));
 }
 
 TEST_F(LostBackupsTest, AFailedPruningIsNoLoss) {

@@ -8,7 +8,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/state/copies/copy_change.h"
@@ -66,25 +65,26 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
   status.set_repository(repository);
   status.set_error(operation.result().error());
   status.set_failure_unix_ms(failed ? now_ms : 0);
+  status.set_is_damaged(
+      failed && operation.kind() == COPY_KIND_PRUNE &&
+      (status.is_damaged() || operation.result().found_damage()));
   if (failed) return;
   status.set_success_unix_ms(operation.create_unix_ms());
   status.set_is_partial(operation.is_partial());
 }
 
 // Records damage that a backup has found as a failed check, which only a
-// successful one clears. An earlier failure stays, so that its retry is not
-// postponed.
+// successful one clears. It does so once, or the retry would be postponed.
 void NoteDamage(const VolumeOperation& backup, int64_t now_ms,
                 JobTables& tables) {
   const BackupRepository* known = tables.FindRepository(backup.repository());
   if (known == nullptr || !AddsBackup(backup.kind()) ||
-      !absl::StrContains(backup.result().error() + backup.result().warning(),
-                         kRepositoryDamage) ||
-      !StatusOf(known->statuses(), COPY_KIND_PRUNE).error().empty())
+      !backup.result().found_damage() || IsDamaged(*known))
     return;
   VolumeOperation check;
   check.set_kind(COPY_KIND_PRUNE);
   check.set_phase(VolumeOperation::PHASE_FAILED);
+  check.mutable_result()->set_found_damage(true);
   check.mutable_result()->set_error(
       "a backup has found missing or corrupt data, so other backups may be "
       "lost");
