@@ -114,6 +114,7 @@ class ComposeCommandsTest(ContainersTest):
         subprocess.Popen([JACO, '--socket', path, 'compose', *words.split()]))
     self.addCleanup(client.kill)
     peers: dict[socket.socket, socket.socket] = {}
+    is_interrupted = False
     while client.poll() is None:
       for one in select.select([listener, *peers], [], [], 0.1)[0]:
         if one is listener:
@@ -124,7 +125,8 @@ class ComposeCommandsTest(ContainersTest):
           continue
         with contextlib.suppress(ConnectionError):
           data = one.recv(1 << 20)
-          if b'"EnforceIndex"' in data:
+          if b'"EnforceIndex"' in data and not is_interrupted:
+            is_interrupted = True
             client.send_signal(signal.SIGINT)
             if stalls:
               self.assertRaises(subprocess.TimeoutExpired, client.wait, 0.5)
