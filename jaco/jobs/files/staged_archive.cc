@@ -88,8 +88,9 @@ absl::StatusOr<std::string> StagedArchive::FollowSymlinks(
           original, absl::StrCat("its path has a symlink to ", target,
                                  ", which is absolute or contains \"..\""));
     }
-    path = NormalMemberPath(path.substr(0, path.rfind('/', end - 1) + 1) +
-                            target + path.substr(end));
+    path = NormalMemberPath(
+        absl::StrCat(path.substr(0, path.rfind('/', end - 1) + 1), target,
+                     path.substr(end)));
     end = 0;
   }
   return followed == 0 ? member : path.substr(2);

@@ -41,8 +41,8 @@ absl::StatusOr<bool> WasTakenDown(const JobTables& tables,
                                   const std::string& service) {
   const auto& versions = tables.FindJob(job_id)->versions();
   const JobVersion* next = nullptr;
-  for (auto index = versions.rbegin(); index != versions.rend(); ++index) {
-    const JobVersion& version = *tables.FindVersion(*index);
+  for (int i = versions.size() - 1; i >= 0; --i) {
+    const JobVersion& version = *tables.FindVersion(versions[i]);
     if (next != nullptr && next->number() != version.number() + 1) break;
     if (StackHasService(version.job(), service))
       return next != nullptr && IsMadeByDown(version, *next);
