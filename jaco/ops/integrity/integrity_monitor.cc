@@ -20,6 +20,16 @@
 #include "jaco/storage/damage.h"
 
 namespace jaco::server {
+namespace {
+
+fsm::KeyAlarm CorruptAlarmOf(raft::NodeId member) {
+  fsm::KeyAlarm alarm;
+  alarm.set_node_id(member.value());
+  alarm.set_type(etcdserverpb::CORRUPT);
+  return alarm;
+}
+
+}  // namespace
 
 IntegrityMonitor::IntegrityMonitor(Node* node, ReplicatedKv* keys,
                                    AlarmService* alarms,
@@ -232,8 +242,8 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
           storage::DamageError("the key store differs from the majority"),
           /*diverged=*/true);
     }
-    UpdateAlarm();
-    is_settled = state == VoteResult::kAgreed &&
+    UpdateAlarm(round);
+    is_settled = state == VoteResult::kAgreed && !HoldsAlarmFor(round) &&
                  (keys == VoteResult::kAgreed ||
                   node_->state().keys_since().value() == 0);
   }
@@ -303,23 +313,27 @@ VoteResult IntegrityMonitor::CompareDigests(
   return result;
 }
 
-fsm::KeyAlarm IntegrityMonitor::OwnAlarm() const {
-  fsm::KeyAlarm alarm;
-  alarm.set_node_id(node_->raft()->id().value());
-  alarm.set_type(etcdserverpb::CORRUPT);
-  return alarm;
+bool IntegrityMonitor::HasAlarm(raft::NodeId member) const {
+  return node_->state().Get<fsm::AlarmState>().alarms().contains(
+      fsm::RowTraits<fsm::KeyAlarm>::KeyOf(CorruptAlarmOf(member)));
 }
 
-bool IntegrityMonitor::IsAlarmRaised() const {
-  return node_->state().Get<fsm::AlarmState>().alarms().contains(
-      fsm::RowTraits<fsm::KeyAlarm>::KeyOf(OwnAlarm()));
+// Returns true if this monitor's alarm stands for a member that has other keys
+// and no alarm of its own yet. That member still serves its keys.
+bool IntegrityMonitor::HoldsAlarmFor(const DigestRound& round) const {
+  return raised_alarm_ && IsAlarmRaised() &&
+         std::ranges::any_of(round.panel, [&](const auto& member) {
+           const auto& [id, digests] = member;
+           return digests.keys.has_value() && digests.keys != round.own.keys &&
+                  !HasAlarm(id);
+         });
 }
 
 // Raises the CORRUPT alarm if no key digest has a majority for several rounds,
 // and clears it afterwards. Other corruption needs no alarm: an outvoted member
 // replaces its keys, and a block with a wrong checksum is never returned.
-void IntegrityMonitor::UpdateAlarm() {
-  const fsm::KeyAlarm alarm = OwnAlarm();
+void IntegrityMonitor::UpdateAlarm(const DigestRound& round) {
+  const fsm::KeyAlarm alarm = CorruptAlarmOf(node_->raft()->id());
   const bool is_raised = IsAlarmRaised();
   // If proposing the alarm change fails, the next comparison tries again.
   if (keys_digest_.rounds_without_majority >= kRoundsBeforeAlarm) {
@@ -329,7 +343,8 @@ void IntegrityMonitor::UpdateAlarm() {
         "members have different keys; run `jaco doctor`");
     raised_alarm_ = true;
     alarms_->Set(alarm, true, [](const absl::Status&) {});
-  } else if (raised_alarm_ && is_raised && keys_digest_.finding.empty()) {
+  } else if (raised_alarm_ && is_raised && keys_digest_.finding.empty() &&
+             !HoldsAlarmFor(round)) {
     alarms_->Set(alarm, false, [this](const absl::Status& cleared) {
       if (cleared.ok()) raised_alarm_ = false;
     });

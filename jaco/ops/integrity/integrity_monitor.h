@@ -111,9 +111,10 @@ class IntegrityMonitor final : public Service {
   VoteResult CompareDigests(const DigestRound& round,
                             std::optional<Hash128> MemberDigests::*digest,
                             absl::string_view name, CheckState& state);
-  fsm::KeyAlarm OwnAlarm() const;
-  bool IsAlarmRaised() const;
-  void UpdateAlarm();
+  bool HasAlarm(raft::NodeId member) const;
+  bool IsAlarmRaised() const { return HasAlarm(node_->raft()->id()); }
+  bool HoldsAlarmFor(const DigestRound& round) const;
+  void UpdateAlarm(const DigestRound& round);
   void DiscardState();
   void Log(LogLevel level, absl::string_view message) const;
 

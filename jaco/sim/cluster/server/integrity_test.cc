@@ -433,6 +433,33 @@ TEST_F(IntegrityTest, ACopyFromBeforeTheAlarmDoesNotOutvoteTheRightKeys) {
   EXPECT_THAT(Monitor(1).Findings(), Contains(HasSubstr("(downloaded)")));
 }
 
+TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberServesOtherKeys) {
+  const auto lead = [&](NodeNumber node) {
+    while (Leader() != node) {
+      if (Leader() != 0)
+        At(Leader()).TransferLeadership(raft::NodeId(node)).IgnoreError();
+      Run(Milliseconds(100));
+    }
+  };
+  FoundAndFill(3);
+  Diverge(2);
+  LoseKeys(3);
+  lead(2);
+  Start(3);
+  Run(Seconds(30));
+  ASSERT_EQ(Alarms(), 1u);
+  lead(1);
+  LoseKeys(2);
+  Start(2);
+  for (int i = 0; i < 300; ++i) {
+    Run(Milliseconds(100));
+    ASSERT_GE(Alarms(), 1u) << i;
+  }
+  EXPECT_EQ(All(2), expected_);
+  EXPECT_TRUE(All(3).contains("extra2"));
+  EXPECT_EQ(Alarms(), 1u);
+}
+
 TEST_F(IntegrityTest, ADownloadCountsOnceAllMembersHaveAgreedWithIt) {
   FoundAndFill(3);
   LoseKeys(3);
