@@ -283,12 +283,56 @@ volumes: {certs: {}, vhost: {}}
               IsRefusedFor("guards that service z"));
 }
 
+TEST_F(LabelRoutesTest, FindsTheConfigurationInATraefiksDirectories) {
+  bool exists = false;
+  files_.workstation.kind_of = [&](const std::string& path) {
+    if (!path.ends_with("/cfg/traefik.yml")) return PathKind::kMissing;
+    return exists ? PathKind::kFile : PathKind::kMissing;
+  };
+  for (const char* keys :
+       {"traefik, environment: [A_FILE=/root/.config/key], "
+        "volumes: ['./cfg:/root/.config']",
+        "traefik, working_dir: /data, environment: [A_FILE=/data/key], "
+        "volumes: ['./cfg:/data']",
+        "me/proxy, ports: ['80:80'], volumes: ['./cfg:/root/.config']"}) {
+    proxy_ = absl::StrCat("  z: {profiles: [old], image: ", keys, "}");
+    exists = false;
+    EXPECT_THAT(Routes({kRule}), HasSubstr("domain: a.test")) << keys;
+    exists = true;
+    EXPECT_THAT(Routes({kRule}), IsRefusedFor("guards that service z")) << keys;
+  }
+  proxy_ =
+      "  z: {profiles: [old], image: traefik, volumes: ['v:/root/.config']}\n"
+      "volumes: {v: {}}";
+  EXPECT_THAT(Routes({kRule}), IsRefusedFor("guards that service z"));
+}
+
+TEST_F(LabelRoutesTest, FindsSharedMountsOfAnNginxProxy) {
+  for (const char* keys :
+       {"volumes_from: ['d:ro']",
+        "ports: ['80:80'], environment: [TRAEFIK_PROVIDERS_DOCKER=true], "
+        "volumes: ['./x:/etc/nginx/htpasswd']"}) {
+    proxy_ = absl::StrCat(
+        "  d: {profiles: [old], image: a, volumes: "
+        "['./x:/etc/nginx/htpasswd']}\n"
+        "  z: {profiles: [old], image: a/nginx-proxy, ",
+        keys, "}");
+    EXPECT_THAT(Routes({"a=b"}, "environment: {VIRTUAL_HOST: a.test}"),
+                IsRefusedFor("guards that service z"))
+        << keys;
+  }
+}
+
 TEST_F(LabelRoutesTest, AnApplicationIsNoProxy) {
   constexpr char kServed[] = "domain: a.test port: 80 tls: TLS_OFF; ";
   EXPECT_EQ(Routes({kRule}, "expose: [80], env_file: guard.env"), kServed);
   proxy_ =
       "  z: {image: prometheus, profiles: [metrics], volumes: "
       "['./x:/etc/prometheus/traefik.yml']}";
+  EXPECT_EQ(Routes({kRule}), kServed);
+  proxy_ =
+      "  z: {image: crowdsec, profiles: [a], environment: [DOCKER_HOST=a], "
+      "volumes: ['./x:/etc/crowdsec/acquis.d/traefik.yaml']}";
   EXPECT_EQ(Routes({kRule}), kServed);
   proxy_ =
       "  z: {image: app, profiles: [dev], ports: ['80:3000'], volumes: "

@@ -1,6 +1,9 @@
 #include "jaco/compose/labels/proxy_guards.h"
 
+#include <cstddef>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -39,21 +42,76 @@ std::string FindClientCa(const Stack& stack, const std::string& directory) {
   return exists("ca.crt") ? "ca.crt" : "";
 }
 
+// Returns the paths at which Traefik looks for its configuration by default,
+// apart from /etc/traefik.
+std::vector<std::string> TraefikConfigPaths(const Value& service,
+                                            const jobs::FormerProxy& proxy) {
+  const auto variable = [&](const char* name, const char* otherwise) {
+    const auto found = proxy.variables.find(name);
+    return found == proxy.variables.end() ? otherwise : found->second;
+  };
+  std::vector<std::string> paths;
+  for (const std::string& directory :
+       {TextAt(service, "working_dir"), variable("XDG_CONFIG_HOME", ""),
+        variable("HOME", "/root") + "/.config"}) {
+    for (const char* name : {"traefik.yml", "traefik.yaml", "traefik.toml"}) {
+      if (directory.starts_with('/')) paths.push_back(PathIn(directory, name));
+    }
+  }
+  return paths;
+}
+
+// Returns `service` and the services whose volumes it takes.
+std::vector<const Value*> OwnersOfMounts(const Stack& stack,
+                                         const Value& service) {
+  std::vector<const Value*> owners = {&service};
+  std::set<std::string> seen = {service.name};
+  for (size_t i = 0; i < owners.size(); ++i) {
+    for (const Value& from : ItemsAt(*owners[i], "volumes_from")) {
+      const std::string name = from.text.substr(0, from.text.find(':'));
+      const auto inactive = stack.project().inactive.find(name);
+      const Value* owner = inactive == stack.project().inactive.end()
+                               ? stack.Lookup("services", name)
+                               : &inactive->second;
+      if (owner != nullptr && seen.insert(name).second) owners.push_back(owner);
+    }
+  }
+  return owners;
+}
+
+// Also adds the files in a bind mount that the proxy reads without being told.
+void AddProxyMount(const Stack& stack, const std::string& key,
+                   const Value& mount, const std::vector<std::string>& configs,
+                   jobs::FormerProxy& proxy) {
+  const std::string source = TextAt(mount, "source");
+  std::string target(absl::StripSuffix(TextAt(mount, "target"), "/"));
+  if (target.empty()) target = source;
+  if (!target.starts_with('/'))
+    target.insert(0, key == "secrets" ? "/run/secrets/" : "/");
+  const std::string type = TextAt(mount, "type");
+  proxy.mounts.push_back({target, type == "volume" || type == "tmpfs"});
+  if (type != "bind") return;
+  for (const std::string& config : configs) {
+    if (config.starts_with(target + "/") &&
+        stack.files().workstation.kind_of(
+            source + config.substr(target.size())) == PathKind::kFile)
+      proxy.mounts.push_back({config});
+  }
+  if (target != "/etc/nginx/certs") return;
+  if (const std::string ca = FindClientCa(stack, source); !ca.empty())
+    proxy.mounts.push_back({PathIn(target, ca)});
+}
+
 void AddProxyMounts(const Stack& stack, const Value& service,
                     jobs::FormerProxy& proxy) {
-  for (const std::string key : {"volumes", "configs", "secrets"}) {
-    for (const Value& mount : ItemsAt(service, key)) {
-      const std::string source = TextAt(mount, "source");
-      std::string target(absl::StripSuffix(TextAt(mount, "target"), "/"));
-      if (target.empty()) target = source;
-      if (!target.starts_with('/'))
-        target.insert(0, key == "secrets" ? "/run/secrets/" : "/");
-      const std::string type = TextAt(mount, "type");
-      proxy.mounts.push_back({target, type == "volume" || type == "tmpfs"});
-      if (type != "bind" || target != "/etc/nginx/certs") continue;
-      if (const std::string ca = FindClientCa(stack, source); !ca.empty())
-        proxy.mounts.push_back({PathIn(target, ca)});
-    }
+  const std::vector<std::string> configs = TraefikConfigPaths(service, proxy);
+  for (const Value* owner : OwnersOfMounts(stack, service)) {
+    for (const Value& mount : ItemsAt(*owner, "volumes"))
+      AddProxyMount(stack, "volumes", mount, configs, proxy);
+  }
+  for (const std::string key : {"configs", "secrets"}) {
+    for (const Value& mount : ItemsAt(service, key))
+      AddProxyMount(stack, key, mount, configs, proxy);
   }
 }
 

@@ -88,7 +88,7 @@ class ProxyExamination {
   }
 
   ProxyGuards Run() && {
-    if (IsTraefik() || HasTraefikVariables()) {
+    if (IsTraefik() || (HasTraefikVariables() && !IsNginxProxy())) {
       guards_.kind = ProxyKind::kTraefik;
       ExamineTraefikOptions();
       // An application may share Traefik's variables, but has its own files.
@@ -127,9 +127,15 @@ class ProxyExamination {
   bool IsTraefik() const {
     static constexpr LazyRE2 kAnyConfig = {
         R"(/etc/traefik/.*|.*/traefik\.(yml|yaml|toml))"};
+    static constexpr LazyRE2 kMonitorConfig = {
+        R"(/etc/(crowdsec|grafana|prometheus|promtail)/.*)"};
     const bool is_in_front = IsInFront();
+    const auto is_config = [](const FormerProxy::Mount& mount) {
+      return RE2::FullMatch(mount.target, *kAnyConfig) &&
+             !RE2::FullMatch(mount.target, *kMonitorConfig);
+    };
     return program_ == "traefik" || Mounts(*kTraefikConfigPath) ||
-           (is_in_front && Mounts(*kAnyConfig)) ||
+           (is_in_front && absl::c_any_of(proxy_.mounts, is_config)) ||
            absl::c_any_of(options_, [&](const TraefikOption& option) {
              return DecidesRoutes(option) && option.name.starts_with("--") &&
                     (is_in_front || option.key != "configfile" ||
@@ -186,6 +192,7 @@ class ProxyExamination {
   void ExamineTraefikFiles() {
     for (const FormerProxy::Mount& mount : proxy_.mounts) {
       if (RE2::FullMatch(mount.target, *kTraefikConfigPath) ||
+          (mount.is_volume && mount.target.ends_with("/.config")) ||
           !IsTraefikData(mount))
         Found(mount.target);
     }
