@@ -211,7 +211,7 @@ schemas:
     {Restricted: 'bool?', Domains: 'Names?', Ports: 'Names?', NodePools: 'Names?', UploadBytes: 'int?',
      HostNetwork: 'bool?'}
   Namespace: {Name: text, Description: 'text?', Meta: 'Items?', Grants: 'Grants?'}
-  CopyStatus: {Kind: text, Repository: text, SuccessTime: int, FailureTime: int, Error: text}
+  CopyStatus: {Kind: text, Repository: text, SuccessTime: int, FailureTime: int, Error: text, Damaged: bool}
   VolumeCopy:
     {ID: text, Name: text, Namespace: text, NodeID: text, HostPath: text, Copy: text, OriginID: text,
      Missing: bool, DataTime: int, UseTime: int, ExpireTime: int, Standby: 'any?', Statuses: [CopyStatus],

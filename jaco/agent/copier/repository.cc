@@ -326,6 +326,14 @@ absl::Status Repository::Explain(const absl::StatusOr<ToolExit>& exit) const {
     return {status.code(),
             absl::StrCat("cannot reach repository ", row_.name(), " at ",
                          row_.location(), ": ", status.message())};
+  // The first error of a check may name only a tree in the corrupt pack.
+  if (const size_t line = exit->errors.find("Pack ID does not match");
+      line != std::string::npos &&
+      !absl::StrContains(status.message(), "Pack ID"))
+    return {status.code(),
+            absl::StrCat(status.message(), " ",
+                         exit->errors.substr(
+                             line, exit->errors.find('\n', line) - line))};
   // SFTP has no error code for a full disk.
   if (is_on_peer_ && !OnlyReads(worker_.step().kind())) {
     if (const absl::Status space = CheckFreeSpace(); !space.ok()) return space;

@@ -587,6 +587,27 @@ class VolumeCopiesTest(ContainersTest):
          lambda: 'may be lost' in self.node.jaco('doctor').stdout)
     self.volume('restore', 'rows', '--accept-loss')
 
+  def test_damage_that_a_restore_finds_is_remembered(self):
+    repository = self.begin_with_repository()
+    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    self.volume('backup', 'rows')
+    packs = sorted(repository.glob('data/*/*'),
+                   key=lambda one: one.stat().st_size)
+
+    def corrupt(pack, offset):
+      with pack.open('r+b') as file:
+        file.seek(offset)
+        file.write(b'corrupt')
+
+    corrupt(packs[-1], 1000)
+    self.volume('restore', 'rows', '--accept-loss', code=1)
+    wait('the warning',
+         lambda: 'may be lost' in self.node.jaco('doctor').stdout)
+    corrupt(packs[0], 20)
+    self.assertRegex(self.volume('repository', 'check', 'main', code=1),
+                     '|'.join(pack.name[:8] for pack in packs))
+    self.assertIn('Repair it', self.volume('repository', 'remove', 'main'))
+
   def test_no_backup_uses_a_pack_that_a_check_has_found_corrupt(self):
     repository = self.begin_with_repository()
     (self.path() / 'large').write_bytes(os.urandom(1 << 20))

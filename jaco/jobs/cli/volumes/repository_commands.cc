@@ -135,7 +135,17 @@ int AddRepository(JobClient& client, const RepositoryOptions& options) {
 }
 
 int RemoveRepository(JobClient& client, const RepositoryOptions& options) {
-  if (!client.Delete(PathOf("volumes/repository", options.name))) return 1;
+  const auto all = client.Get("/v1/volumes/repositories");
+  if (!all || !client.Delete(PathOf("volumes/repository", options.name)))
+    return 1;
+  for (const cmd::Json& one : all->Items()) {
+    for (const cmd::Json& status : one["Statuses"].Items()) {
+      if (one["Name"].Text() == options.name && status["Damaged"].IsTrue())
+        client.session().Tell(cmd::Line(
+            "Warning: this repository has missing or corrupt data. Repair it "
+            "before you add it again, or new backups can rely on that data."));
+    }
+  }
   return client.Say(
       cmd::Line("Removed repository ", options.name,
                 " from the cluster. Its backups remain where they are."));

@@ -38,7 +38,8 @@ json::array CopyStatusesValue(const CopyStatuses& statuses) {
                      {"Repository", one.repository()},
                      {"SuccessTime", UnixNanos(one.success_unix_ms())},
                      {"FailureTime", UnixNanos(one.failure_unix_ms())},
-                     {"Error", one.error()}});
+                     {"Error", one.error()},
+                     {"Damaged", one.is_damaged()}});
   }
   return list;
 }

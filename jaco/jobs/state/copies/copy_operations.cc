@@ -73,20 +73,22 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
   status.set_is_partial(operation.is_partial());
 }
 
-// Records damage that a backup has found as a failed check, which only a
-// successful one clears. It does so once, or the retry would be postponed.
-void NoteDamage(const VolumeOperation& backup, int64_t now_ms,
+// Records damage that a backup or restore has found as a failed check, which
+// only a successful one clears. It does so once, or the retry would be
+// postponed.
+void NoteDamage(const VolumeOperation& operation, int64_t now_ms,
                 JobTables& tables) {
-  const BackupRepository* known = tables.FindRepository(backup.repository());
-  if (known == nullptr || !AddsBackup(backup.kind()) ||
-      !backup.result().found_damage() || IsDamaged(*known))
+  const BackupRepository* known = tables.FindRepository(operation.repository());
+  if (known == nullptr || operation.kind() == COPY_KIND_PRUNE ||
+      !operation.result().found_damage() || IsDamaged(*known))
     return;
   VolumeOperation check;
   check.set_kind(COPY_KIND_PRUNE);
   check.set_phase(VolumeOperation::PHASE_FAILED);
   check.mutable_result()->set_found_damage(true);
   check.mutable_result()->set_error(
-      "a backup has found missing or corrupt data, so other backups may be "
+      "a backup or restore has found missing or corrupt data, so backups may "
+      "be "
       "lost");
   BackupRepository repository = *known;
   SetCopyStatus(check, now_ms, "", *repository.mutable_statuses());
