@@ -120,6 +120,13 @@ class IntegrityTest : public KeysTest {
     PowerLoss(node);
     ASSERT_TRUE(kv::StoreDir{"/data"}.ClearRows(*files_[node]).ok());
   }
+  void MakeLeader(NodeNumber node) {
+    while (Leader() != node) {
+      if (Leader() != 0)
+        At(Leader()).TransferLeadership(raft::NodeId(node)).IgnoreError();
+      Run(Milliseconds(100));
+    }
+  }
   void Diverge(NodeNumber node) {
     PowerLoss(node);
     ASSERT_TRUE(sim::DivergeKeys(*files_[node], kKeysPath,
@@ -418,11 +425,7 @@ TEST_F(IntegrityTest, ACopyFromBeforeTheAlarmDoesNotOutvoteTheRightKeys) {
   FoundAndFill(3);
   Diverge(2);
   LoseKeys(3);
-  while (Leader() != 2) {
-    if (Leader() != 0)
-      At(Leader()).TransferLeadership(raft::NodeId(2)).IgnoreError();
-    Run(Milliseconds(100));
-  }
+  MakeLeader(2);
   ASSERT_EQ(Alarms(), 0u);
   Start(3);
   Run(Seconds(30));
@@ -434,21 +437,14 @@ TEST_F(IntegrityTest, ACopyFromBeforeTheAlarmDoesNotOutvoteTheRightKeys) {
 }
 
 TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberServesOtherKeys) {
-  const auto lead = [&](NodeNumber node) {
-    while (Leader() != node) {
-      if (Leader() != 0)
-        At(Leader()).TransferLeadership(raft::NodeId(node)).IgnoreError();
-      Run(Milliseconds(100));
-    }
-  };
   FoundAndFill(3);
   Diverge(2);
   LoseKeys(3);
-  lead(2);
+  MakeLeader(2);
   Start(3);
   Run(Seconds(30));
   ASSERT_EQ(Alarms(), 1u);
-  lead(1);
+  MakeLeader(1);
   LoseKeys(2);
   Start(2);
   for (int i = 0; i < 300; ++i) {
