@@ -216,6 +216,7 @@ TEST_F(LabelRoutesTest, ExaminesAllSettingsOfAnInactiveTraefik) {
         "me/proxy, ports: ['80:80'], volumes: ['./t:/conf/traefik.yml']",
         "me/proxy, ports: ['80:80'], volumes: ['./t:/etc/traefik/rules']",
         "me/proxy, network_mode: host, env_file: guard.env",
+        "a, ports: ['80:80'], env_file: guard.env, volumes: [./x:/etc/nginx/a]",
         "me/proxy, environment: [DOCKER_HOST=a], env_file: guard.env",
         "me/proxy, ports: ['80:80'], env_file: guard.env"}) {
     proxy_ = absl::StrCat("  z: {profiles: [old], image: ", keys, "}");

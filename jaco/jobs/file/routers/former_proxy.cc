@@ -88,7 +88,7 @@ class ProxyExamination {
   }
 
   ProxyGuards Run() && {
-    if (IsTraefik() || (HasTraefikVariables() && !IsNginxProxy())) {
+    if (IsTraefik() || (HasTraefikVariables() && program_ != "nginx-proxy")) {
       guards_.kind = ProxyKind::kTraefik;
       ExamineTraefikOptions();
       // An application may share Traefik's variables, but has its own files.
