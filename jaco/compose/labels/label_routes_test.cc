@@ -183,6 +183,10 @@ TEST_F(LabelRoutesTest, ServesNothingThatNginxProxyItselfMayGuard) {
   EXPECT_THAT(routes(kInFront, "/etc/nginx/htpasswd"), is_refused);
   EXPECT_THAT(routes(kInFront, "/etc/nginx/vhost.d/a.test"), is_refused);
   EXPECT_THAT(routes(kInFront, "/etc/nginx/conf.d/a.conf"), is_refused);
+  EXPECT_THAT(routes("me/front, profiles: [old], ports: ['80:80'], "
+                     "environment: [TRAEFIK_PROVIDERS_DOCKER=true]",
+                     "/etc/nginx/htpasswd"),
+              is_refused);
   EXPECT_THAT(routes("a/nginx-proxy", "/app/nginx.tmpl"), is_refused);
   EXPECT_THAT(routes("a/nginx-proxy", "/etc/nginx/conf.d/a.conf"), is_refused);
   const auto is_served = HasSubstr("domain: a.test");

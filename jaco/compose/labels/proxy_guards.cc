@@ -141,8 +141,11 @@ jobs::FormerProxy FormerProxyOf(const Stack& stack, Value service) {
 }
 
 std::string AdviceOnProxyGuards(const Stack& stack, const Value& service) {
-  const jobs::ProxyGuards guards =
-      jobs::GuardsOfProxy(FormerProxyOf(stack, service));
+  const jobs::FormerProxy proxy = FormerProxyOf(stack, service);
+  jobs::ProxyGuards guards =
+      jobs::GuardsOfProxy(proxy, jobs::ProxyKind::kTraefik);
+  if (guards.clause.empty())
+    guards = jobs::GuardsOfProxy(proxy, jobs::ProxyKind::kNginx);
   if (guards.clause.empty()) return "";
   return absl::StrCat("; ", guards.clause,
                       ", so add them to routes in jaco.yaml "

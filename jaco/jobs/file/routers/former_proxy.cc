@@ -87,17 +87,17 @@ class ProxyExamination {
     }
   }
 
-  ProxyGuards Run() && {
-    if (IsTraefik() || (HasTraefikVariables() && program_ != "nginx-proxy")) {
-      guards_.kind = ProxyKind::kTraefik;
+  ProxyGuards Run(ProxyKind kind) && {
+    if (kind == ProxyKind::kNginx) {
+      if (!IsNginxProxy()) return {};
+      ExamineNginxProxy();
+    } else {
+      if (!IsTraefik() && !HasTraefikVariables()) return {};
       ExamineTraefikOptions();
       // An application may share Traefik's variables, but has its own files.
       if (IsTraefik()) ExamineTraefikFiles();
-    } else if (IsNginxProxy()) {
-      guards_.kind = ProxyKind::kNginx;
-      ExamineNginxProxy();
     }
-    if (guards_.kind != ProxyKind::kNone) ExamineListeners(proxy_.listeners);
+    ExamineListeners(proxy_.listeners);
     return guards_;
   }
 
@@ -144,14 +144,15 @@ class ProxyExamination {
   }
 
   bool HasTraefikVariables() const {
-    return IsInFront() && absl::c_any_of(options_, DecidesRoutes);
+    return program_ != "nginx-proxy" && IsInFront() &&
+           absl::c_any_of(options_, DecidesRoutes);
   }
 
   // An nginx behind the proxy keeps its own guards.
   bool IsNginxProxy() const {
     static constexpr LazyRE2 kOwnPath = {R"(/etc/nginx/.*|.*/nginx\.tmpl)"};
     if (program_ == "nginx-proxy") return true;
-    return IsInFront() && Mounts(*kOwnPath) &&
+    return program_ != "traefik" && IsInFront() && Mounts(*kOwnPath) &&
            !proxy_.variables.contains("VIRTUAL_HOST") &&
            !absl::StrContains(program_, "companion");
   }
@@ -252,15 +253,15 @@ class ProxyExamination {
 
 }  // namespace
 
-ProxyGuards GuardsOfProxy(const FormerProxy& proxy) {
-  return ProxyExamination(proxy).Run();
+ProxyGuards GuardsOfProxy(const FormerProxy& proxy, ProxyKind kind) {
+  return ProxyExamination(proxy).Run(kind);
 }
 
 void WithholdRouters(const FormerProxy& proxy, ProxyKind kind,
                      const std::vector<LabeledService>& services,
                      std::vector<Router>& routers) {
-  const ProxyGuards guards = GuardsOfProxy(proxy);
-  if (guards.kind != kind) return;
+  const ProxyGuards guards = GuardsOfProxy(proxy, kind);
+  if (guards.clause.empty() && !guards.needs_enable) return;
   std::set<std::string> enabled;
   for (const LabeledService& service : services) {
     for (const Pair& label : service.labels) {

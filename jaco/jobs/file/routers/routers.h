@@ -65,17 +65,17 @@ struct FormerProxy {
   std::vector<Listener> listeners = {};
 };
 
-enum class ProxyKind { kNone, kTraefik, kNginx };
+enum class ProxyKind { kTraefik, kNginx };
 
 struct ProxyGuards {
-  ProxyKind kind = ProxyKind::kNone;
   // A clause that names a setting which may guard any route. May be empty.
   std::string clause = {};
   bool needs_enable = false;  // True if Traefik needs traefik.enable.
 };
 
-// former_proxy.cc. Recognizes a proxy, and finds the guards in its settings.
-ProxyGuards GuardsOfProxy(const FormerProxy& proxy);
+// former_proxy.cc. Finds the guards in the settings of `proxy`, if it may be of
+// that `kind`. A service with an unknown image may be of both kinds.
+ProxyGuards GuardsOfProxy(const FormerProxy& proxy, ProxyKind kind);
 // Sets the `error` of the routers that `proxy` may have kept from the public.
 // Does nothing unless it is of that `kind`.
 void WithholdRouters(const FormerProxy& proxy, ProxyKind kind,
