@@ -88,8 +88,7 @@ void NoteDamage(const VolumeOperation& operation, int64_t now_ms,
   check.mutable_result()->set_found_damage(true);
   check.mutable_result()->set_error(
       "a backup or restore has found missing or corrupt data, so backups may "
-      "be "
-      "lost");
+      "be lost");
   BackupRepository repository = *known;
   SetCopyStatus(check, now_ms, "", *repository.mutable_statuses());
   tables.Put(std::move(repository));
