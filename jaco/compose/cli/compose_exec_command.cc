@@ -32,6 +32,7 @@ struct SessionOptions {
   std::string address = "127.0.0.1";
   std::string source, destination;
   jobs::cli::CopyRequest copy;
+  bool unused_flag = false;
 };
 
 // The next two functions return the job, and complete `options`, whose `id` is
@@ -204,6 +205,8 @@ void AddComposeExecCommand(cmd::CommandLine& line) {
                 "SERVICE:PATH, a local path, or - for a tar archive")
       .Required("destination", &options->destination,
                 "A local path, SERVICE:PATH, or - for a tar archive")
+      .Flag("--all", &options->unused_flag,
+            "Copy to all replicas, which is the default")
       .Flag("-a,--archive", &options->copy.keeps_owners,
             "Keep the user and group IDs of the files")
       .Flag("-L,--follow-link", &options->copy.follows_link,

@@ -1,6 +1,9 @@
 #include "jaco/jobs/files/copy_paths.h"
 
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <climits>
@@ -43,6 +46,23 @@ bool ResolveLinks(std::string& path) {
   return true;
 }
 
+// Returns the path that a symlink names, or an empty string for anything else.
+std::string TargetOfLink(const CopyPlace& place) {
+  std::string target(PATH_MAX, '\0');
+  const ssize_t size = readlink((place.directory + "/" + place.name).c_str(),
+                                target.data(), target.size());
+  if (size <= 0) return "";
+  target.resize(static_cast<size_t>(size));
+  return target.starts_with('/') ? target : place.directory + "/" + target;
+}
+
+// Such files have no true size, which tar needs.
+bool IsGeneratedByKernel(const std::string& path) {
+  struct statfs info = {};
+  return statfs(path.c_str(), &info) == 0 &&
+         (info.f_type == PROC_SUPER_MAGIC || info.f_type == SYSFS_MAGIC);
+}
+
 // Returns tar's option that replaces the first component of each name, except
 // in the targets of symlinks. Tar cannot escape the expression's delimiter.
 std::string RenameOption(const std::string& name) {
@@ -69,6 +89,10 @@ absl::StatusOr<CopySource> FindCopySource(const std::string& path,
   const bool follows = follows_link || path.ends_with('/');
   if ((follows && !ResolveLinks(real)) || lstat(real.c_str(), &info) != 0)
     return CannotCopy("from", path, env::ErrnoText(errno));
+  if (!S_ISLNK(info.st_mode) && IsGeneratedByKernel(real))
+    return CannotCopy("from", path,
+                      "the copy of a file in /proc or /sys would be empty or "
+                      "padded; read it with `cat`");
   CopyPlace place =
       NameOfCopy(path) == "." ? CopyPlace{real, "."} : SplitCopyPath(real);
   if (!ResolveLinks(place.directory))
@@ -86,8 +110,12 @@ absl::StatusOr<CopyPlace> FindCopyTarget(const std::string& path,
     CopyPlace place = SplitCopyPath(path);
     if (!is_directory && (path.ends_with('/') || place.name == "."))
       return CannotCopy("to", path, "the directory does not exist");
-    if (ResolveLinks(place.directory)) return place;
-    return CannotCopy("to", path, "its parent directory does not exist");
+    if (!ResolveLinks(place.directory))
+      return CannotCopy("to", path, "its parent directory does not exist");
+    // A loop of symlinks has failed above, with ELOOP.
+    const std::string target = TargetOfLink(place);
+    if (target.empty()) return place;
+    return FindCopyTarget(target, name, is_directory);
   }
   CopyPlace place = SplitCopyPath(real);
   if (S_ISDIR(info.st_mode)) {

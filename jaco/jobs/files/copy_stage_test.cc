@@ -63,6 +63,23 @@ TEST_F(CopyStageTest, PathsFollowDockersRules) {
   EXPECT_EQ(NameOfCopy("/"), ".");
 }
 
+TEST_F(CopyStageTest, ASymlinkToAMissingFileLeadsToThatFile) {
+  using std::filesystem::create_symlink;
+  create_symlink(root_ + "/dir/inner", root_ + "/outer");
+  create_symlink("../link/new", root_ + "/dir/inner");
+  create_symlink("missing/new", root_ + "/lost");
+  create_symlink("loop", root_ + "/loop");
+  EXPECT_EQ(Target("/outer", false), "/dir new");
+  EXPECT_EQ(Target("/outer/", true), "/dir new");
+  EXPECT_THAT(Target("/lost", false), testing::HasSubstr("parent directory"));
+  EXPECT_THAT(Target("/loop", false), testing::HasSubstr("symbolic links"));
+}
+
+TEST_F(CopyStageTest, RefusesASourceThatTheKernelGenerates) {
+  EXPECT_THAT(FindCopySource("/proc/meminfo", false).status().message(),
+              testing::HasSubstr("would be empty"));
+}
+
 TEST_F(CopyStageTest, RefusesADestinationThatIsASymlink) {
   EXPECT_THAT(CopyStage(root_ + "/link", false).Create().status().message(),
               testing::HasSubstr("it is a symlink"));
