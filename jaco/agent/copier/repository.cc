@@ -303,6 +303,18 @@ absl::Status Repository::Run(const Tool& tool) {
   return Explain(RunWhenFree(tool, kLockAttemptsMax));
 }
 
+absl::Status Repository::Restore(const Tool& tool) {
+  const auto exit = RunWhenFree(tool, kLockAttemptsMax);
+  // The wording depends on restic's version, and on where the damage begins.
+  for (const char* const error :
+       {"ciphertext verification failed", "nonce is invalid",
+        "wrong data returned", "invalid data returned", "returned invalid hash",
+        "decompressing blob"}) {
+    if (FailedWith(exit, error)) worker_.result().set_found_damage(true);
+  }
+  return Explain(exit);
+}
+
 absl::Status Repository::Explain(const absl::StatusOr<ToolExit>& exit) const {
   const absl::Status status = StatusOfExit("restic", exit);
   if (status.ok() || !exit.ok()) return status;

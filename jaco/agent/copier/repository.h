@@ -46,6 +46,8 @@ class Repository {
   // Runs restic with the tool's arguments. Removes stale locks that are in the
   // way. Fails with kAborted if a backup could not read some files.
   absl::Status Run(const Tool& tool);
+  // Like Run, but also marks corrupt data in the worker's result.
+  absl::Status Restore(const Tool& tool);
 
   absl::StatusOr<Backups> List();
   // Runs `restic backup` with the tool's arguments. Sets `id` to the new

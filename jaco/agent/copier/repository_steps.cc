@@ -114,10 +114,7 @@ absl::Status RestoreOne(Worker& worker, Repository& repository,
         return CheckSpace(worker, disk);
       }};
   if (SkipsHoles(worker, backup)) tool.arguments.emplace_back("--sparse");
-  absl::Status status = repository.Run(tool);
-  // The message has a file's name in the middle.
-  if (absl::EndsWith(status.message(), ": ciphertext verification failed"))
-    worker.result().set_found_damage(true);
+  absl::Status status = repository.Restore(tool);
   if (status.ok()) status = ReplaceDirectory(worker.Scratch() + top, target);
   // Even --sparse fills the holes that follow data within one of restic's
   // chunks.

@@ -216,8 +216,13 @@ std::string JsonField(absl::string_view json, const char* key) {
 std::string MessageOfLine(absl::string_view line) {
   const auto json = ParseOrNull(line);
   std::string text = TextOf(MemberOf(json, "message"));
-  if (const auto* const error = MemberOf(json, "error"))
+  if (const auto* const error = MemberOf(json, "error")) {
     text = TextOf(MemberOf(*error, "message"));
+    // restic 0.14 leaves most errors empty.
+    const std::string item = TextOf(MemberOf(json, "item"));
+    if (text.empty() && !item.empty())
+      text = absl::StrCat("cannot read ", item, ", or its earlier backup");
+  }
   return text.empty() ? std::string(line) : text;
 }
 

@@ -163,6 +163,8 @@ TEST_F(SnapshotsTest, KeepsTheDraftOfARunningBackup) {
 TEST(MessageOfLineTest, UnwrapsTheErrorsOfNewerVersions) {
   EXPECT_EQ(MessageOfLine(R"({"code":1,"message":"Fatal: a"})"), "Fatal: a");
   EXPECT_EQ(MessageOfLine(R"({"error":{"message":"b"},"item":"/c"})"), "b");
+  EXPECT_EQ(MessageOfLine(R"({"error":{},"item":"/c"})"),
+            "cannot read /c, or its earlier backup");
   EXPECT_EQ(MessageOfLine("rsync: {d}"), "rsync: {d}");
 }
 

@@ -24,10 +24,10 @@ def packs_by_size(repository):
   return sorted(repository.glob('data/*/*'), key=lambda one: one.stat().st_size)
 
 
-def corrupt(pack, offset):
+def corrupt(pack, offset, data=b'corrupt'):
   with pack.open('r+b') as file:
     file.seek(offset)
-    file.write(b'corrupt')
+    file.write(data)
 
 
 class VolumeRepositoriesTest(VolumeCopyCase):
@@ -69,10 +69,16 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     self.volume('restore', 'rows', '--accept-loss')
 
   def test_damage_that_a_restore_finds_is_remembered(self):
+    self.check_restore_of_damage(1000, b'corrupt')
+
+  def test_zeros_that_a_restore_finds_are_remembered(self):
+    self.check_restore_of_damage(0, bytes(4096))
+
+  def check_restore_of_damage(self, offset, data):
     repository = self.begin_with_repository()
     (self.path() / 'large').write_bytes(os.urandom(1 << 20))
     self.volume('backup', 'rows')
-    corrupt(packs_by_size(repository)[-1], 1000)
+    corrupt(packs_by_size(repository)[-1], offset, data)
     self.volume('restore', 'rows', '--accept-loss', code=1)
     wait('the warning',
          lambda: 'may be lost' in self.node.jaco('doctor').stdout)
