@@ -37,6 +37,10 @@ constexpr int kScheduledPerHostMax = 2;
 Duration CopyRetryPause(const CopyStatus& status, Duration interval,
                         int64_t first_ms) {
   if (status.kind() == COPY_KIND_PRUNE) return kPruneRetryPause;
+  // Another server can take over, as after a restore onto new hosts.
+  if (status.kind() == COPY_KIND_CLUSTER_BACKUP &&
+      status.error().ends_with(" is down"))
+    return std::min(interval, kCopyRetryPause);
   const int64_t due_ms =
       status.success_unix_ms() == 0
           ? first_ms

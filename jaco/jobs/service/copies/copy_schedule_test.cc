@@ -68,6 +68,22 @@ TEST_F(CopyScheduleTest, RetriesOfABackupSlowDown) {
   EXPECT_EQ(NextAfter(1), "backup 60");
 }
 
+TEST_F(CopyScheduleTest, AnotherServerSoonTakesOverTheClustersBackup) {
+  Host host = *tables.FindHost(HostId(1));
+  host.set_server_address("a:1");
+  tables.Put(host);
+  const auto wait_after = [this](const std::string& error) {
+    PutRepository(
+        "backs_up_cluster: true " +
+        Failure(("kind: COPY_KIND_CLUSTER_BACKUP error: " + error).c_str(),
+                500));
+    const std::string next = NextAfter(500);
+    return next.substr(next.rfind(' ') + 1);
+  };
+  EXPECT_EQ(wait_after("'unreachable'"), "60");
+  EXPECT_EQ(wait_after("'node a is down'"), "1");
+}
+
 TEST_F(CopyScheduleTest, ANewCopyWaitsForAServiceWithAHook) {
   tables.Put(testing::Parsed<Volume>(
       "id: 'v' name: 'v' name_space: 'default' labelled_event: 1 history { id: "
