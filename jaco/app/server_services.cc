@@ -141,6 +141,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
       std::bind_front(&BootstrapActions::UnderWay, &actions)});
   auto& monitor =
       services->Add<IntegrityMonitor>(node, keys, &alarms, integrity);
+  backups.SetIntegrityCheck([&monitor] { return monitor.CheckFitForBackup(); });
   auto& region_calls = services->Add<regions::RegionCalls>(node);
   services->Add<regions::FederationService>(node, &region_calls);
   services->Add<regions::RegionMonitor>(node, &region_calls, &operators);

@@ -73,21 +73,24 @@ Reply<Response> BackupService::Occupy(Reply<Response> reply) {
 // ---- Out.
 
 void BackupService::Backup(const Caller& caller, Reply<ArchiveResponse> reply) {
-  TakeArchive(caller, fsm::ARCHIVE_KIND_BACKUP, std::move(reply));
+  TakeArchive(caller, fsm::ARCHIVE_KIND_BACKUP, /*stale=*/false,
+              std::move(reply));
 }
 
 void BackupService::SaveSnapshot(const Caller& caller, bool stale,
                                  Reply<ArchiveResponse> reply) {
   if (!stale) {
-    return TakeArchive(caller, fsm::ARCHIVE_KIND_SNAPSHOT, std::move(reply));
+    return TakeArchive(caller, fsm::ARCHIVE_KIND_SNAPSHOT, /*stale=*/false,
+                       std::move(reply));
   }
-  node_->ReadSoon([this, caller,
-                   reply = std::move(reply)](absl::Status read) mutable {
-    if (read.ok() || !node_->MayDoWithout(read)) {
-      return TakeArchive(caller, fsm::ARCHIVE_KIND_SNAPSHOT, std::move(reply));
-    }
-    TakeStaleSnapshot(caller, std::move(read), std::move(reply));
-  });
+  node_->ReadSoon(
+      [this, caller, reply = std::move(reply)](absl::Status read) mutable {
+        if (read.ok() || !node_->MayDoWithout(read)) {
+          return TakeArchive(caller, fsm::ARCHIVE_KIND_SNAPSHOT, /*stale=*/true,
+                             std::move(reply));
+        }
+        TakeStaleSnapshot(caller, std::move(read), std::move(reply));
+      });
 }
 
 // There is nobody to write the audit log: this server's own log has to do.
@@ -112,11 +115,14 @@ void BackupService::TakeStaleSnapshot(const Caller& caller, absl::Status read,
 // First the trace in the audit log, then what it is of. The read after it waits
 // until this server has applied all that was committed when the call came.
 void BackupService::TakeArchive(const Caller& caller, fsm::ArchiveKind kind,
-                                Reply<ArchiveResponse> reply) {
+                                bool stale, Reply<ArchiveResponse> reply) {
   if (!caller.privileged) {
     return node_->Refuse(NotPrivileged(), std::move(reply));
   }
   if (busy_) return node_->Refuse(Busy(), std::move(reply));
+  if (absl::Status agreed = check_integrity_(); !agreed.ok() && !stale) {
+    return node_->Refuse(std::move(agreed), std::move(reply));
+  }
   fsm::Command command;
   command.mutable_archive_take()->set_kind(kind);
   node_->Propose(

@@ -6,8 +6,10 @@
 #ifndef JACO_OPS_BACKUP_BACKUP_SERVICE_H_
 #define JACO_OPS_BACKUP_BACKUP_SERVICE_H_
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/cluster_service.h"
@@ -60,6 +62,10 @@ class BackupService final : public BackupApi {
   // Makes any cluster that this server bootstraps start from an etcd database.
   // Call this before the server starts.
   void BootstrapFrom(const EtcdRestoreOptions& options);
+  // Backups and snapshots are refused while `check` fails, except stale ones.
+  void SetIntegrityCheck(std::function<absl::Status()> check) {
+    check_integrity_ = std::move(check);
+  }
   // An archive is on its way: where there is no cluster, a backup that makes
   // one.
   bool busy() const { return busy_; }
@@ -72,7 +78,7 @@ class BackupService final : public BackupApi {
   // Takes the place of the one archive, which is given back with the answer.
   template <typename Response>
   Reply<Response> Occupy(Reply<Response> reply);
-  void TakeArchive(const Caller& caller, fsm::ArchiveKind kind,
+  void TakeArchive(const Caller& caller, fsm::ArchiveKind kind, bool stale,
                    Reply<ArchiveResponse> reply);
   // `read` is the error of the read that a leader would have answered.
   void TakeStaleSnapshot(const Caller& caller, absl::Status read,
@@ -107,6 +113,7 @@ class BackupService final : public BackupApi {
   ClusterService* const cluster_;
   const BootstrapService* const bootstrap_;
   ReplicatedKv* const keys_;
+  std::function<absl::Status()> check_integrity_ = absl::OkStatus;
   bool busy_ = false;
   UploadReceiver backup_upload_{node_};
   UploadReceiver snapshot_upload_{node_};

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -242,6 +243,7 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
           storage::DamageError("the key store differs from the majority"),
           /*diverged=*/true);
     }
+    NoteOtherKeys(round);
     UpdateAlarm(round);
     is_settled = state == VoteResult::kAgreed && !HoldsAlarmFor(round) &&
                  (keys == VoteResult::kAgreed ||
@@ -318,14 +320,24 @@ bool IntegrityMonitor::HasAlarm(raft::NodeId member) const {
       fsm::RowTraits<fsm::KeyAlarm>::KeyOf(CorruptAlarmOf(member)));
 }
 
+void IntegrityMonitor::NoteOtherKeys(const DigestRound& round) {
+  if (!round.own.keys.has_value()) return;
+  const std::set<raft::NodeId> before = std::exchange(has_other_keys_, {});
+  for (const auto& [id, digests] : round.panel) {
+    if (digests.keys.has_value() ? digests.keys != round.own.keys
+                                 : before.contains(id)) {
+      has_other_keys_.insert(id);
+    }
+  }
+}
+
 // Returns true if this monitor's alarm stands for a member that has other keys
-// and no alarm of its own yet. That member still serves its keys.
+// and no alarm of its own yet. It serves those keys, or will when it is back.
 bool IntegrityMonitor::HoldsAlarmFor(const DigestRound& round) const {
   return raised_alarm_ && IsAlarmRaised() &&
          std::ranges::any_of(round.panel, [&](const auto& member) {
-           const auto& [id, digests] = member;
-           return digests.keys.has_value() && digests.keys != round.own.keys &&
-                  !HasAlarm(id);
+           return has_other_keys_.contains(member.first) &&
+                  !HasAlarm(member.first);
          });
 }
 

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -67,10 +68,12 @@ class IntegrityMonitor final : public Service {
   bool has_copied_keys() const { return exchange_.has_copied_keys(); }
 
   // Returns a sentence for each finding that has not been repaired yet. This
-  // method and the next two are defined in integrity_report.cc.
+  // method and the next three are defined in integrity_report.cc.
   std::vector<std::string> Findings() const;
   // Returns the number of findings since start-up that no longer apply.
   uint64_t Repaired() const;
+  // Fails while the comparison of digests casts doubt on this server's data.
+  absl::Status CheckFitForBackup() const;
   void Collect(Metrics* metrics) override;
 
  private:
@@ -113,6 +116,7 @@ class IntegrityMonitor final : public Service {
                             absl::string_view name, CheckState& state);
   bool HasAlarm(raft::NodeId member) const;
   bool IsAlarmRaised() const { return HasAlarm(node_->raft()->id()); }
+  void NoteOtherKeys(const DigestRound& round);
   bool HoldsAlarmFor(const DigestRound& round) const;
   void UpdateAlarm(const DigestRound& round);
   void DiscardState();
@@ -134,6 +138,8 @@ class IntegrityMonitor final : public Service {
   // Whether this server's alarm has been raised since its keys last matched the
   // majority. Disarming it accepts a majority that includes downloaded keys.
   bool operator_decides_ = false;
+  // The members whose last key digest differed from this server's.
+  std::set<raft::NodeId> has_other_keys_;
   // Another member is waiting for a scrub of this server's keys.
   bool verification_requested_ = false;
   bool comparing_ = false;

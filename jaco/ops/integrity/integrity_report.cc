@@ -1,11 +1,15 @@
 // What IntegrityMonitor reports to `jaco doctor` and in metrics.
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "jaco/base/error.h"
 #include "jaco/base/metrics.h"
+#include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
 
 namespace jaco::server {
@@ -24,6 +28,32 @@ uint64_t IntegrityMonitor::Repaired() const {
   uint64_t findings = keys_digest_.findings + state_digest_.findings;
   for (const CheckState& state : scrubs_) findings += state.findings;
   return findings - Findings().size();
+}
+
+// The alarm alone proves nothing, because `jaco kv freeze` raises it too.
+absl::Status IntegrityMonitor::CheckFitForBackup() const {
+  if (node_->raft() == nullptr || options_.digest_interval == Duration()) {
+    return absl::OkStatus();
+  }
+  const bool has_alarm = std::ranges::any_of(
+      node_->state().Get<fsm::AlarmState>().alarms(), [](const auto& row) {
+        return row.second.type() == etcdserverpb::CORRUPT;
+      });
+  if (!keys_digest_.finding.empty() || !state_digest_.finding.empty() ||
+      (has_alarm && !has_other_keys_.empty())) {
+    return MakeError(ErrorCode::kConflict,
+                     "the members have different data, and this server's may "
+                     "be wrong; run `jaco doctor`. `jaco operator snapshot "
+                     "save --stale` saves it anyway");
+  }
+  if (has_alarm && keys_digest_.passes == 0 &&
+      node_->state().keys_since().value() != 0) {
+    return MakeError(ErrorCode::kConflict,
+                     "the CORRUPT alarm is raised, and this server has not "
+                     "compared its keys with the others since its start; retry "
+                     "in a minute");
+  }
+  return absl::OkStatus();
 }
 
 void IntegrityMonitor::Collect(Metrics* metrics) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -107,10 +108,13 @@ void AddVitals(const std::string& name, const ServerStats& vitals,
          "run `timedatectl set-ntp true` on both hosts"});
   }
   for (const std::string& finding : vitals.corruption) {
-    problems.push_back({Severity::kBroken, "corruption",
-                        absl::StrCat("on ", name, ", ", finding),
-                        "if this does not clear by itself, see the runbook: "
-                        "\"Corrupt files\""});
+    problems.push_back(
+        {Severity::kBroken, "corruption",
+         absl::StrCat("on ", name, ", ", finding),
+         absl::StrCat("if this does not clear by itself, see the runbook: ",
+                      absl::StrContains(finding, "majority")
+                          ? "\"Members have different data\""
+                          : "\"Corrupt files\"")});
   }
   if (vitals.corruption_repaired > 0) {
     problems.push_back(

@@ -17,6 +17,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_writer.h"
 #include "jaco/kv/store/store_dir.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
 #include "jaco/ops/overview/overview.h"
 #include "jaco/sim/cluster/kv/corruption.h"
@@ -140,6 +141,12 @@ class IntegrityTest : public KeysTest {
   NodeNumber Follower() { return static_cast<NodeNumber>(1 + Leader() % 3); }
   size_t Alarms() {
     return At(Leader()).state().Get<fsm::AlarmState>().alarms().size();
+  }
+  absl::Status Backup(NodeNumber node) {
+    return Await<ArchiveResponse>([&](auto done) {
+             At(node).Get<BackupApi>().Backup(Caller::Local(), std::move(done));
+           })
+        .status();
   }
   bool HasSetKeysAside(NodeNumber node) {
     return *files_[node]->Exists("/data/keys.damaged");
@@ -454,6 +461,56 @@ TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberServesOtherKeys) {
   EXPECT_EQ(All(2), expected_);
   EXPECT_TRUE(All(3).contains("extra2"));
   EXPECT_EQ(Alarms(), 1u);
+}
+
+TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberWithOtherKeysIsDown) {
+  FoundAndFill(3);
+  Diverge(2);
+  LoseKeys(3);
+  MakeLeader(2);
+  Start(3);
+  Run(Seconds(30));
+  ASSERT_EQ(Alarms(), 1u);
+  MakeLeader(1);
+  PowerLoss(3);
+  LoseKeys(2);
+  Start(2);
+  Run(Seconds(30));
+  EXPECT_EQ(All(2), expected_);
+  EXPECT_EQ(Alarms(), 1u);
+  ASSERT_TRUE(kv::StoreDir{"/data"}.ClearRows(*files_[3]).ok());
+  Start(3);
+  Run(Seconds(30));
+  EXPECT_EQ(All(3), expected_);
+  EXPECT_EQ(Alarms(), 0u);
+}
+
+TEST_F(IntegrityTest, NoBackupIsTakenOfKeysThatMayBeWrong) {
+  FoundAndFill(3);
+  Diverge(2);
+  LoseKeys(3);
+  MakeLeader(2);
+  Start(3);
+  Run(Seconds(30));
+  ASSERT_EQ(Alarms(), 1u);
+  for (const NodeNumber node : {1, 2, 3}) {
+    EXPECT_THAT(Backup(node).message(), HasSubstr("different data")) << node;
+  }
+  EXPECT_TRUE(Await<ArchiveResponse>([&](auto done) {
+                At(2).Get<BackupApi>().SaveSnapshot(
+                    Caller::Local(), /*stale=*/true, std::move(done));
+              }).ok());
+  MakeLeader(1);
+  PowerLoss(3);
+  Start(3);
+  Run(Milliseconds(500));
+  EXPECT_THAT(Backup(3).message(), HasSubstr("has not compared"));
+  LoseKeys(2);
+  LoseKeys(3);
+  Start(2);
+  Start(3);
+  Run(Seconds(30));
+  EXPECT_EQ(Backup(2), absl::OkStatus());
 }
 
 TEST_F(IntegrityTest, ADownloadCountsOnceAllMembersHaveAgreedWithIt) {
