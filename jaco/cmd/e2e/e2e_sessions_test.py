@@ -177,6 +177,7 @@ class SessionsTest(ContainersTest):
     for source, target, error in [
         ('tree', 'web:/data/plain', 'cannot replace a file'),
         ('tree/hard', 'web:/data/missing/', 'does not exist'),
+        ('web:/proc/meminfo', '.', 'would be empty'),
         ('web:/missing', '.', 'No such file'), ('a', 'b', 'SERVICE:PATH')]:
       self.assertIn(error, self.jaco(*copy, source, target, code=1))
     for name in 'plain', 'link':
@@ -185,6 +186,9 @@ class SessionsTest(ContainersTest):
           *copy, 'tree/more/.', 'web:/data', code=1))
       (tree / 'more' / name).rmdir()
     self.inside('test -f /data/plain -a -L /data/link')
+    self.inside('ln -s /data/app.db /app.db', '-u', '0')
+    self.jaco(*copy, '--all', 'compose.yaml', 'web:/app.db')
+    self.inside('test -s /data/app.db -a -L /app.db')
 
     # Links and ".." mean what they mean in the container, which has no shell.
     outside = self.enterContext(tempfile.TemporaryDirectory())
