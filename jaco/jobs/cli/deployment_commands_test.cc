@@ -97,6 +97,8 @@ TEST_F(DeploymentCommandsTest, AFailureKeepsItsReasonThroughTheRevert) {
 }
 
 TEST_F(DeploymentCommandsTest, AStackHasServicesRevisionsAndReplicas) {
+  // After five intervals without progress, the check would be reported early.
+  world_.follow_every = absl::Seconds(1);
   On("GET /v1/job/web", {"{'ID':'web','Meta':{'jaco.compose':'true'}}"});
   On(kDeployment, {Deployment("running"),
                    Failed("Too slow - rolling back to job version 0")});
