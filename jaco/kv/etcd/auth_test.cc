@@ -83,7 +83,8 @@ class AuthTest : public ::testing::Test {
     return world_.Do(method, request, root_);
   }
 
-  EtcdWorld world_;
+  // The default of 30 days would take minutes to simulate.
+  EtcdWorld world_{EtcdOptions{.auth_token_ttl = Seconds(3 * 3600)}};
   CallMetadata root_;
   CallMetadata ann_;
 };
@@ -303,7 +304,7 @@ TEST_F(AuthTest, RenewingALeaseNeedsWriteAccessToItsKeys) {
 }
 
 TEST_F(AuthTest, ATokenExpiresOnlyIfItIsNotUsed) {
-  const Duration pause = Seconds(int64_t{20} * 24 * 3600);
+  const Duration pause = Seconds(2 * 3600);
   AsAnn("Lease/LeaseGrant", "ID: 7 TTL: 9000000");
   const auto stream = world_.Open("Lease/LeaseKeepAlive", ann_);
   for (int i = 0; i < 4; ++i) {

@@ -80,7 +80,7 @@ class TestCall final : private Responder {
 
 class EtcdWorld {
  public:
-  EtcdWorld()
+  explicit EtcdWorld(const EtcdOptions& options = {})
       : context_{.loop = &loop_,
                  .clock = &loop_,
                  .entropy = &entropy_,
@@ -89,7 +89,8 @@ class EtcdWorld {
                  .storage = &storage_,
                  .access = &access_,
                  .accounts = &accounts_,
-                 .passwords = &passwords_},
+                 .passwords = &passwords_,
+                 .options = options},
         service_(context_) {
     access_.ExtendTokens(context_.options.auth_token_ttl);
   }
