@@ -265,6 +265,11 @@ class BackupTest(HostTest):
       for token, expected in ((hosts[0].operator_token, 403), ('x', unknown)):
         status, _, answer = self.request(hosts[1], method, target, token)
         self.assertEqual(status, expected, answer)
+    for host in hosts[1:]:
+      host.kill()
+    self.ok(hosts[0], 'operator', 'snapshot', 'save', '--stale', file + '2')
+    self.assertIn('demo', self.ok(hosts[0], 'operator', 'snapshot', 'inspect',
+                                  file + '2'))
 
 
 if __name__ == '__main__':

@@ -26,9 +26,10 @@ namespace {
 struct SnapshotCommandOptions {
   std::string file;
   PassphraseOptions seal;
+  bool stale = false;
 };
 
-int Save(CliSession& session, std::string path) {
+int Save(CliSession& session, std::string path, bool stale) {
   if (path.empty()) {
     path = absl::StrCat(
         "jaco-state-",
@@ -38,8 +39,10 @@ int Save(CliSession& session, std::string path) {
   const auto file = OutputFile::Find(path, session.world().out);
   if (!file.ok()) return session.Fail(file.status());
   uint64_t size = 0;
-  const int code = FetchArchive(session, "/v1/operator/snapshot", *file,
-                                /*sealer=*/nullptr, &size);
+  const int code = FetchArchive(
+      session, absl::StrCat("/v1/operator/snapshot", stale ? "?stale" : ""),
+      *file,
+      /*sealer=*/nullptr, &size);
   if (code != 0) return code;
   const std::string text = absl::StrCat("State file written to ", path, "\n");
   return file->kind() == OutputFile::Kind::kStandardOutput ? session.Tell(text)
@@ -191,11 +194,14 @@ void AddSnapshotCommands(CommandLine& line) {
            "Save a snapshot of the replicated state to a file",
            "operator snapshot save demo.snap",
            [options](CliSession& session) {
-             return Save(session, options->file);
+             return Save(session, options->file, options->stale);
            })
       .Option(
           "file", &options->file,
-          "Output file (default: jaco-state-TIME.snap); - is standard output");
+          "Output file (default: jaco-state-TIME.snap); - is standard output")
+      .Flag("--stale", &options->stale,
+            "Save this server's data even without a leader, or if it differs "
+            "from that of other members");
   Command restore = line.Add(
       "operator snapshot restore",
       "Replace the cluster's state with a saved snapshot",
