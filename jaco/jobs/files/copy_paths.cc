@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <climits>
 #include <cstdlib>
+#include <filesystem>
+#include <system_error>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -48,12 +50,10 @@ bool ResolveLinks(std::string& path) {
 
 // Returns the path that a symlink names, or an empty string for anything else.
 std::string TargetOfLink(const CopyPlace& place) {
-  std::string target(PATH_MAX, '\0');
-  const ssize_t size = readlink((place.directory + "/" + place.name).c_str(),
-                                target.data(), target.size());
-  if (size <= 0) return "";
-  target.resize(static_cast<size_t>(size));
-  return target.starts_with('/') ? target : place.directory + "/" + target;
+  const std::filesystem::path directory = place.directory;
+  std::error_code error;
+  const auto target = read_symlink(directory / place.name, error);
+  return error ? "" : (directory / target).string();
 }
 
 // Such files have no true size, which tar needs.
