@@ -32,9 +32,14 @@ def corrupt(pack, offset, data=b'corrupt'):
 
 class VolumeRepositoriesTest(VolumeCopyCase):
 
-  def test_a_faulty_pack_of_another_backup(self):
+  def begin_with_large_file(self):
+    """The file's pack will be the largest of the returned repository."""
     repository = self.begin_with_repository()
     (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    return repository
+
+  def test_a_faulty_pack_of_another_backup(self):
+    repository = self.begin_with_large_file()
     first = self.outcome(self.operate('backup', 'rows'))['Backups'][0]['ID']
     pack = packs_by_size(repository)[-1]
     contents = pack.read_bytes()
@@ -54,8 +59,7 @@ class VolumeRepositoriesTest(VolumeCopyCase):
          lambda: 'may be lost' not in self.node.jaco('doctor').stdout)
 
   def test_a_backup_does_without_a_lost_parent(self):
-    repository = self.begin_with_repository()
-    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    repository = self.begin_with_large_file()
     time.sleep(2.1)  # The volume looks idle from now on.
     self.volume('backup', 'rows')
     # Otherwise the next backup would store the lost tree again.
@@ -75,8 +79,7 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     self.check_restore_of_damage(0, bytes(4096))
 
   def check_restore_of_damage(self, offset, data):
-    repository = self.begin_with_repository()
-    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    repository = self.begin_with_large_file()
     self.volume('backup', 'rows')
     corrupt(packs_by_size(repository)[-1], offset, data)
     self.volume('restore', 'rows', '--accept-loss', code=1)
@@ -85,8 +88,7 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     self.assertIn('Repair it', self.volume('repository', 'remove', 'main'))
 
   def test_a_check_names_a_corrupt_pack_of_trees(self):
-    repository = self.begin_with_repository()
-    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    repository = self.begin_with_large_file()
     self.volume('backup', 'rows')
     trees = packs_by_size(repository)[0]
     corrupt(trees, 20)
@@ -94,8 +96,7 @@ class VolumeRepositoriesTest(VolumeCopyCase):
                   self.volume('repository', 'check', 'main', code=1))
 
   def test_no_backup_uses_a_pack_that_a_check_has_found_corrupt(self):
-    repository = self.begin_with_repository()
-    (self.path() / 'large').write_bytes(os.urandom(1 << 20))
+    repository = self.begin_with_large_file()
     self.volume('backup', 'rows')
     pack = packs_by_size(repository)[-1]
     corrupt(pack, 1000)
