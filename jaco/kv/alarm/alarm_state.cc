@@ -1,5 +1,6 @@
 #include "jaco/kv/alarm/alarm_state.h"
 
+#include <algorithm>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -7,6 +8,11 @@
 #include "jaco/base/error.h"
 
 namespace jaco::fsm {
+
+bool AlarmState::IsRaised(uint32_t type) const {
+  return std::ranges::any_of(
+      alarms(), [type](const auto& row) { return row.second.type() == type; });
+}
 
 void AlarmState::AddCommands(Commands* commands) {
   commands->Handle<KeyAlarmSet>(

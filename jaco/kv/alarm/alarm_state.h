@@ -4,6 +4,7 @@
 #define JACO_KV_ALARM_ALARM_STATE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 
@@ -40,6 +41,8 @@ class AlarmState final : public Resource {
   const std::map<std::string, KeyAlarm>& alarms() const {
     return alarms_.rows();
   }
+  // Returns true if any member has an alarm of this value of etcd's AlarmType.
+  bool IsRaised(uint32_t type) const;
 
   void AddCommands(Commands* commands) override;
 

@@ -1,6 +1,5 @@
 #include "jaco/kv/service/space_guard.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -20,21 +19,14 @@ namespace {
 // An upper bound on what a command adds to the store beyond its own size.
 constexpr uint64_t kOverheadMax = 64 << 10;
 
-bool HasAlarmOf(uint32_t type, const fsm::ClusterState& state) {
-  const auto& alarms = state.Get<fsm::AlarmState>().alarms();
-  return std::any_of(alarms.begin(), alarms.end(), [type](const auto& alarm) {
-    return alarm.second.type() == type;
-  });
-}
-
 }  // namespace
 
 bool SpaceGuard::HasAlarm() const {
-  return HasAlarmOf(etcdserverpb::AlarmType::NOSPACE, node_->state());
+  return node_->state().Get<fsm::AlarmState>().IsRaised(etcdserverpb::NOSPACE);
 }
 
 bool SpaceGuard::IsCorrupt() const {
-  return HasAlarmOf(etcdserverpb::AlarmType::CORRUPT, node_->state());
+  return node_->state().Get<fsm::AlarmState>().IsRaised(etcdserverpb::CORRUPT);
 }
 
 // The stores of other servers than the leader are of slightly different sizes.

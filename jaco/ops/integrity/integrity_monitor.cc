@@ -244,8 +244,8 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
           /*diverged=*/true);
     }
     NoteOtherKeys(round);
-    UpdateAlarm(round);
-    is_settled = state == VoteResult::kAgreed && !HoldsAlarmFor(round) &&
+    UpdateAlarm();
+    is_settled = state == VoteResult::kAgreed && !HoldsAlarmForOthers() &&
                  (keys == VoteResult::kAgreed ||
                   node_->state().keys_since().value() == 0);
   }
@@ -333,18 +333,17 @@ void IntegrityMonitor::NoteOtherKeys(const DigestRound& round) {
 
 // Returns true if this monitor's alarm stands for a member that has other keys
 // and no alarm of its own yet. It serves those keys, or will when it is back.
-bool IntegrityMonitor::HoldsAlarmFor(const DigestRound& round) const {
+bool IntegrityMonitor::HoldsAlarmForOthers() const {
   return raised_alarm_ && IsAlarmRaised() &&
-         std::ranges::any_of(round.panel, [&](const auto& member) {
-           return has_other_keys_.contains(member.first) &&
-                  !HasAlarm(member.first);
+         std::ranges::any_of(has_other_keys_, [this](raft::NodeId member) {
+           return !HasAlarm(member);
          });
 }
 
 // Raises the CORRUPT alarm if no key digest has a majority for several rounds,
 // and clears it afterwards. Other corruption needs no alarm: an outvoted member
 // replaces its keys, and a block with a wrong checksum is never returned.
-void IntegrityMonitor::UpdateAlarm(const DigestRound& round) {
+void IntegrityMonitor::UpdateAlarm() {
   const fsm::KeyAlarm alarm = CorruptAlarmOf(node_->raft()->id());
   const bool is_raised = IsAlarmRaised();
   // If proposing the alarm change fails, the next comparison tries again.
@@ -356,7 +355,7 @@ void IntegrityMonitor::UpdateAlarm(const DigestRound& round) {
     raised_alarm_ = true;
     alarms_->Set(alarm, true, [](const absl::Status&) {});
   } else if (raised_alarm_ && is_raised && keys_digest_.finding.empty() &&
-             !HoldsAlarmFor(round)) {
+             !HoldsAlarmForOthers()) {
     alarms_->Set(alarm, false, [this](const absl::Status& cleared) {
       if (cleared.ok()) raised_alarm_ = false;
     });

@@ -117,8 +117,8 @@ class IntegrityMonitor final : public Service {
   bool HasAlarm(raft::NodeId member) const;
   bool IsAlarmRaised() const { return HasAlarm(node_->raft()->id()); }
   void NoteOtherKeys(const DigestRound& round);
-  bool HoldsAlarmFor(const DigestRound& round) const;
-  void UpdateAlarm(const DigestRound& round);
+  bool HoldsAlarmForOthers() const;
+  void UpdateAlarm();
   void DiscardState();
   void Log(LogLevel level, absl::string_view message) const;
 

@@ -1,6 +1,5 @@
 // What IntegrityMonitor reports to `jaco doctor` and in metrics.
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -35,10 +34,8 @@ absl::Status IntegrityMonitor::CheckFitForBackup() const {
   if (node_->raft() == nullptr || options_.digest_interval == Duration()) {
     return absl::OkStatus();
   }
-  const bool has_alarm = std::ranges::any_of(
-      node_->state().Get<fsm::AlarmState>().alarms(), [](const auto& row) {
-        return row.second.type() == etcdserverpb::CORRUPT;
-      });
+  const bool has_alarm =
+      node_->state().Get<fsm::AlarmState>().IsRaised(etcdserverpb::CORRUPT);
   if (!keys_digest_.finding.empty() || !state_digest_.finding.empty() ||
       (has_alarm && !has_other_keys_.empty())) {
     return MakeError(ErrorCode::kConflict,

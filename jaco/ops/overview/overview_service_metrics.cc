@@ -64,10 +64,7 @@ void CollectKeys(const ReplicatedKv& keys, const fsm::ClusterState& state,
              "Number of leases; reported by the leader only.", *counts.leases,
              metrics);
   for (const auto type : {etcdserverpb::NOSPACE, etcdserverpb::CORRUPT}) {
-    const bool raised = std::ranges::any_of(
-        state.Get<fsm::AlarmState>().alarms(), [type](const auto& alarm) {
-          return alarm.second.type() == static_cast<uint32_t>(type);
-        });
+    const bool raised = state.Get<fsm::AlarmState>().IsRaised(type);
     AddGauge("jaco_keys_alarm", "1 while the alarm is raised.", raised, metrics,
              {{"alarm", etcdserverpb::AlarmType_Name(type)}});
   }

@@ -280,15 +280,12 @@ bool Simulation::GetWell() {
 
 // All disks have space again, and no run reaches the quota.
 bool Simulation::SpaceAlarmsClear() {
-  return RunUntil(world_.now() + world_.options().liveness_time,
-                  "space alarms are cleared", [this] {
-                    const auto& state = world_.checkers().state().machine();
-                    return std::ranges::none_of(
-                        state.Get<fsm::AlarmState>().alarms(),
-                        [](const auto& row) {
-                          return row.second.type() == etcdserverpb::NOSPACE;
-                        });
-                  });
+  return RunUntil(
+      world_.now() + world_.options().liveness_time, "space alarms are cleared",
+      [this] {
+        const auto& state = world_.checkers().state().machine();
+        return !state.Get<fsm::AlarmState>().IsRaised(etcdserverpb::NOSPACE);
+      });
 }
 
 // A member that still waits for a copy of the keys hands the lead on at once.

@@ -142,6 +142,18 @@ class IntegrityTest : public KeysTest {
   size_t Alarms() {
     return At(Leader()).state().Get<fsm::AlarmState>().alarms().size();
   }
+  // Leaves server 1 with the only right keys and the only alarm.
+  void CopyWrongKeysFrom2To3() {
+    FoundAndFill(3);
+    Diverge(2);
+    LoseKeys(3);
+    MakeLeader(2);
+    ASSERT_EQ(Alarms(), 0u);
+    Start(3);
+    Run(Seconds(30));
+    ASSERT_TRUE(All(3).contains("extra2"));
+    ASSERT_EQ(Alarms(), 1u);
+  }
   absl::Status Backup(NodeNumber node) {
     return Await<ArchiveResponse>([&](auto done) {
              At(node).Get<BackupApi>().Backup(Caller::Local(), std::move(done));
@@ -151,15 +163,16 @@ class IntegrityTest : public KeysTest {
   bool HasSetKeysAside(NodeNumber node) {
     return *files_[node]->Exists("/data/keys.damaged");
   }
-  // Returns the codes of the problems that `jaco doctor` shows.
-  std::vector<std::string> Problems(NodeNumber node) {
+  // Returns one field of each problem that `jaco doctor` shows.
+  std::vector<std::string> Problems(
+      NodeNumber node, std::string Problem::*field = &Problem::code) {
     const auto view = Await<ClusterView>(
         [&](auto done) { At(node).Get<Overview>().Look(std::move(done)); });
-    std::vector<std::string> codes;
+    std::vector<std::string> values;
     for (const Problem& problem : ProblemsOf(*view)) {
-      codes.push_back(problem.code);
+      values.push_back(problem.*field);
     }
-    return codes;
+    return values;
   }
 
   // Expects that only `victim` has found corruption, and has repaired it.
@@ -245,6 +258,8 @@ TEST_F(IntegrityTest, KeysStayWhileNoMemberHasAnIntactCopy) {
       EXPECT_FALSE(processes_[node]->failed.has_value());
     }
     EXPECT_THAT(Problems(1), Contains("corruption"));
+    EXPECT_THAT(Problems(1, &Problem::next),
+                Contains(HasSubstr("Corrupt files")));
   }
 }
 
@@ -387,6 +402,8 @@ TEST_F(IntegrityTest, WithoutAMajorityTheAlarmIsRaisedAndNothingDestroyed) {
   Run(Seconds(20));
   EXPECT_EQ(Alarms(), 3u);
   EXPECT_THAT(Problems(1), Contains("keys_corrupt"));
+  EXPECT_THAT(Problems(1, &Problem::next),
+              Not(Contains(HasSubstr("Corrupt files"))));
   EXPECT_EQ(All(1), expected_);
   for (const NodeNumber node : {2, 3}) {
     EXPECT_TRUE(All(node).contains(absl::StrCat("extra", int{node})));
@@ -429,28 +446,14 @@ TEST_F(IntegrityTest, ACopyOfWrongKeysDoesNotOutvoteTheRightOnes) {
 }
 
 TEST_F(IntegrityTest, ACopyFromBeforeTheAlarmDoesNotOutvoteTheRightKeys) {
-  FoundAndFill(3);
-  Diverge(2);
-  LoseKeys(3);
-  MakeLeader(2);
-  ASSERT_EQ(Alarms(), 0u);
-  Start(3);
-  Run(Seconds(30));
-  ASSERT_TRUE(All(3).contains("extra2"));
+  ASSERT_NO_FATAL_FAILURE(CopyWrongKeysFrom2To3());
   EXPECT_EQ(All(1), expected_);
-  EXPECT_EQ(Alarms(), 1u);
   EXPECT_THAT(Monitor(1).Findings(), Contains(HasSubstr("no digest has")));
   EXPECT_THAT(Monitor(1).Findings(), Contains(HasSubstr("(downloaded)")));
 }
 
 TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberServesOtherKeys) {
-  FoundAndFill(3);
-  Diverge(2);
-  LoseKeys(3);
-  MakeLeader(2);
-  Start(3);
-  Run(Seconds(30));
-  ASSERT_EQ(Alarms(), 1u);
+  ASSERT_NO_FATAL_FAILURE(CopyWrongKeysFrom2To3());
   MakeLeader(1);
   LoseKeys(2);
   Start(2);
@@ -464,13 +467,7 @@ TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberServesOtherKeys) {
 }
 
 TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberWithOtherKeysIsDown) {
-  FoundAndFill(3);
-  Diverge(2);
-  LoseKeys(3);
-  MakeLeader(2);
-  Start(3);
-  Run(Seconds(30));
-  ASSERT_EQ(Alarms(), 1u);
+  ASSERT_NO_FATAL_FAILURE(CopyWrongKeysFrom2To3());
   MakeLeader(1);
   PowerLoss(3);
   LoseKeys(2);
@@ -486,13 +483,7 @@ TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberWithOtherKeysIsDown) {
 }
 
 TEST_F(IntegrityTest, NoBackupIsTakenOfKeysThatMayBeWrong) {
-  FoundAndFill(3);
-  Diverge(2);
-  LoseKeys(3);
-  MakeLeader(2);
-  Start(3);
-  Run(Seconds(30));
-  ASSERT_EQ(Alarms(), 1u);
+  ASSERT_NO_FATAL_FAILURE(CopyWrongKeysFrom2To3());
   for (const NodeNumber node : {1, 2, 3}) {
     EXPECT_THAT(Backup(node).message(), HasSubstr("different data")) << node;
   }
