@@ -94,8 +94,10 @@ def connections(plan: Plan, results: Results) -> None:
     for count in (100, 1000, 10_000):
       of = counted(count, 'connection')
       _put(plan, results, cluster, of, clients=count, connections=count)
-    results.add(Figure('memory of the leader after ' + of, 'MB'),
-                cluster.system.name, cluster.leader().resident_mb())
+    # The load can cause an election, and the new leader had no connections.
+    results.add(Figure('memory of the largest server after ' + of, 'MB'),
+                cluster.system.name,
+                max(member.resident_mb() for member in cluster.members))
 
 
 def pressure(plan: Plan, results: Results) -> None:
