@@ -135,7 +135,8 @@ class Bench(ContainersTest):
     compare('stop for the move', stop, 'new allocation', replacement)
 
   def measure(self, megabytes: int) -> None:
-    self.servers = self.begin(2)
+    # The copies may fill most of the disk, and last_stop needs the old logs.
+    self.servers = self.begin(2, agent_gc_disk_percent=100)
     task = self.container('t', SERVICE, MOUNT).replace('"100ms"', '"5s"')
     # The other node gets the image, so that the move does not include a pull.
     self.run_job(job('image', self.container('pull', 'true'),
