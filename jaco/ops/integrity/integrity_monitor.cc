@@ -321,11 +321,11 @@ bool IntegrityMonitor::HasAlarm(raft::NodeId member) const {
 }
 
 void IntegrityMonitor::NoteOtherKeys(const DigestRound& round) {
-  if (!round.own.keys.has_value()) return;
   const std::set<raft::NodeId> before = std::exchange(has_other_keys_, {});
   for (const auto& [id, digests] : round.panel) {
-    if (digests.keys.has_value() ? digests.keys != round.own.keys
-                                 : before.contains(id)) {
+    const bool has_both =
+        round.own.keys.has_value() && digests.keys.has_value();
+    if (has_both ? digests.keys != round.own.keys : before.contains(id)) {
       has_other_keys_.insert(id);
     }
   }

@@ -404,6 +404,8 @@ TEST_F(IntegrityTest, WithoutAMajorityTheAlarmIsRaisedAndNothingDestroyed) {
   EXPECT_THAT(Problems(1), Contains("keys_corrupt"));
   EXPECT_THAT(Problems(1, &Problem::next),
               Not(Contains(HasSubstr("Corrupt files"))));
+  EXPECT_THAT(Problems(1, &Problem::next),
+              Contains(HasSubstr("Members have different data")));
   EXPECT_EQ(All(1), expected_);
   for (const NodeNumber node : {2, 3}) {
     EXPECT_TRUE(All(node).contains(absl::StrCat("extra", int{node})));
