@@ -57,10 +57,14 @@ std::string TargetOfLink(const CopyPlace& place) {
 }
 
 // Such files have no true size, which tar needs.
-bool IsGeneratedByKernel(const std::string& path) {
+bool IsGeneratedByKernel(std::string path) {
+  // With cgroup v1, /sys/fs/cgroup is a tmpfs that holds the cgroups' mounts.
+  if (ResolveLinks(path) && path.starts_with("/sys/")) return true;
   struct statfs info = {};
   return statfs(path.c_str(), &info) == 0 &&
-         (info.f_type == PROC_SUPER_MAGIC || info.f_type == SYSFS_MAGIC);
+         (info.f_type == PROC_SUPER_MAGIC || info.f_type == SYSFS_MAGIC ||
+          info.f_type == CGROUP_SUPER_MAGIC ||
+          info.f_type == CGROUP2_SUPER_MAGIC);
 }
 
 // Returns tar's option that replaces the first component of each name, except

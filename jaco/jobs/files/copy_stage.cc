@@ -106,9 +106,13 @@ CopyStage::~CopyStage() {
 }
 
 absl::StatusOr<std::string> CopyStage::Create() {
-  // An earlier copy from the container may have left the symlink.
+  // An earlier copy from the container may have left the symlink. A final slash
+  // names its target only if that exists.
   struct stat info = {};
-  if (lstat(destination_.c_str(), &info) == 0 && S_ISLNK(info.st_mode)) {
+  std::string named = destination_;
+  if (stat(named.c_str(), &info) != 0)
+    named.erase(named.find_last_not_of('/') + 1);
+  if (lstat(named.c_str(), &info) == 0 && S_ISLNK(info.st_mode)) {
     return MakeError(ErrorCode::kValidationFailed,
                      absl::StrCat("cannot copy to ", destination_,
                                   ": it is a symlink; name its target"));

@@ -76,14 +76,22 @@ TEST_F(CopyStageTest, ASymlinkToAMissingFileLeadsToThatFile) {
 }
 
 TEST_F(CopyStageTest, RefusesASourceThatTheKernelGenerates) {
-  EXPECT_THAT(FindCopySource("/proc/meminfo", false).status().message(),
-              testing::HasSubstr("would be empty"));
+  for (const char* path : {"/proc/meminfo", "/sys/fs/cgroup/."}) {
+    EXPECT_THAT(FindCopySource(path, false).status().message(),
+                testing::HasSubstr("would be empty"));
+  }
 }
 
 TEST_F(CopyStageTest, RefusesADestinationThatIsASymlink) {
   EXPECT_THAT(CopyStage(root_ + "/link", false).Create().status().message(),
               testing::HasSubstr("it is a symlink"));
   EXPECT_TRUE(CopyStage(root_ + "/link/", false).Create().ok());
+}
+
+TEST_F(CopyStageTest, DoesNotCreateTheTargetOfALinkFromAnEarlierCopy) {
+  std::filesystem::create_symlink("dir/new", root_ + "/planted");
+  for (const char* path : {"/planted", "/planted/", "/planted//", "/planted/."})
+    EXPECT_FALSE(CopyStage(root_ + path, false).Create().ok()) << path;
 }
 
 TEST_F(CopyStageTest, InstallsOnlyTheRequestedName) {
