@@ -218,9 +218,9 @@ std::string MessageOfLine(absl::string_view line) {
   std::string text = TextOf(MemberOf(json, "message"));
   if (const auto* const error = MemberOf(json, "error")) {
     text = TextOf(MemberOf(*error, "message"));
-    // restic 0.14 leaves most errors empty.
+    // restic 0.14 leaves most errors empty. "Err" is the errno of the others.
     const std::string item = TextOf(MemberOf(json, "item"));
-    if (text.empty() && !item.empty())
+    if (text.empty() && !item.empty() && MemberOf(*error, "Err") == nullptr)
       text = absl::StrCat("cannot read ", item, ", or its earlier backup");
   }
   return text.empty() ? std::string(line) : text;

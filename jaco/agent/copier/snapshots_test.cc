@@ -165,6 +165,8 @@ TEST(MessageOfLineTest, UnwrapsTheErrorsOfNewerVersions) {
   EXPECT_EQ(MessageOfLine(R"({"error":{"message":"b"},"item":"/c"})"), "b");
   EXPECT_EQ(MessageOfLine(R"({"error":{},"item":"/c"})"),
             "cannot read /c, or its earlier backup");
+  const std::string with_errno = R"({"error":{"Err":5},"item":"/c"})";
+  EXPECT_EQ(MessageOfLine(with_errno), with_errno);
   EXPECT_EQ(MessageOfLine("rsync: {d}"), "rsync: {d}");
 }
 
