@@ -47,8 +47,9 @@ absl::Status IntegrityMonitor::CheckFitForBackup() const {
       node_->state().keys_since().value() != 0) {
     return MakeError(ErrorCode::kConflict,
                      "the CORRUPT alarm is raised, and this server has not "
-                     "compared its keys with the others since its start; retry "
-                     "in a minute");
+                     "compared its keys with the others since its start; start "
+                     "any member that is down, and retry in a minute. `jaco "
+                     "operator snapshot save --stale` saves it anyway");
   }
   return absl::OkStatus();
 }
