@@ -26,6 +26,22 @@ absl::Status CannotInstall(const std::string& path) {
       absl::StrCat("cannot copy to ", path, ": ", env::ErrnoText(errno)));
 }
 
+// Like FindCopyTarget, but refuses a final symlink however it is spelled,
+// because an earlier copy from the container may have left it.
+absl::StatusOr<CopyPlace> FindTargetOnClient(const std::string& path,
+                                             const std::string& name,
+                                             bool is_directory) {
+  std::string named = path;
+  while (named.ends_with('/') || named.ends_with("/.")) named.pop_back();
+  struct stat info = {};
+  if (lstat(named.c_str(), &info) == 0 && S_ISLNK(info.st_mode)) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     absl::StrCat("cannot copy to ", path,
+                                  ": it is a symlink; name its target"));
+  }
+  return FindCopyTarget(path, name, is_directory);
+}
+
 // Opens a directory of the stage, whatever its mode is.
 env::Descriptor OpenStagedDirectory(int at, const std::string& name) {
   std::ignore = fchmodat(at, name.c_str(), 0700, 0);
@@ -106,21 +122,10 @@ CopyStage::~CopyStage() {
 }
 
 absl::StatusOr<std::string> CopyStage::Create() {
-  // An earlier copy from the container may have left the symlink. A final slash
-  // names its target only if that exists.
-  struct stat info = {};
-  std::string named = destination_;
-  if (stat(named.c_str(), &info) != 0)
-    named.erase(named.find_last_not_of('/') + 1);
-  if (lstat(named.c_str(), &info) == 0 && S_ISLNK(info.st_mode)) {
-    return MakeError(ErrorCode::kValidationFailed,
-                     absl::StrCat("cannot copy to ", destination_,
-                                  ": it is a symlink; name its target"));
-  }
   // Only the archive will tell whether it has a directory or a file.
-  auto place = FindCopyTarget(destination_, ".", /*is_directory=*/true);
+  auto place = FindTargetOnClient(destination_, ".", /*is_directory=*/true);
   if (!place.ok())
-    place = FindCopyTarget(destination_, ".", /*is_directory=*/false);
+    place = FindTargetOnClient(destination_, ".", /*is_directory=*/false);
   if (!place.ok()) return place.status();
   std::string path = place->directory + "/.jaco-cp-XXXXXX";
   if (mkdtemp(path.data()) == nullptr) return CannotInstall(destination_);
@@ -137,7 +142,8 @@ absl::StatusOr<size_t> CopyStage::Install(const std::string& name) const {
   struct stat info = {};
   if (fstatat(stage.get(), staged.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
     return MakeError(ErrorCode::kNotFound, "the container sent no such file");
-  const auto place = FindCopyTarget(destination_, name, S_ISDIR(info.st_mode));
+  const auto place =
+      FindTargetOnClient(destination_, name, S_ISDIR(info.st_mode));
   if (!place.ok()) return place.status();
   const env::Descriptor to = env::OpenDirectoryAt(AT_FDCWD, place->directory);
   if (!to.ok()) return CannotInstall(place->directory);

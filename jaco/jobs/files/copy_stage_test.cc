@@ -83,9 +83,22 @@ TEST_F(CopyStageTest, RefusesASourceThatTheKernelGenerates) {
 }
 
 TEST_F(CopyStageTest, RefusesADestinationThatIsASymlink) {
-  EXPECT_THAT(CopyStage(root_ + "/link", false).Create().status().message(),
+  for (const char* path : {"/link", "/link/", "/link/.", "/link//././"}) {
+    EXPECT_THAT(CopyStage(root_ + path, false).Create().status().message(),
+                testing::HasSubstr("it is a symlink"))
+        << path;
+  }
+  EXPECT_TRUE(CopyStage(root_ + "/dir/.", false).Create().ok());
+  EXPECT_TRUE(CopyStage(root_ + "/link/new", false).Create().ok());
+}
+
+TEST_F(CopyStageTest, RefusesASymlinkThatAppearsDuringTheCopy) {
+  CopyStage stage(root_ + "/late", /*keeps_owners=*/false);
+  std::ofstream(*stage.Create() + "/x") << "a";
+  std::filesystem::create_symlink("dir", root_ + "/late");
+  EXPECT_THAT(stage.Install("x").status().message(),
               testing::HasSubstr("it is a symlink"));
-  EXPECT_TRUE(CopyStage(root_ + "/link/", false).Create().ok());
+  EXPECT_FALSE(std::filesystem::exists(root_ + "/dir/x"));
 }
 
 TEST_F(CopyStageTest, DoesNotCreateTheTargetOfALinkFromAnEarlierCopy) {
