@@ -445,6 +445,28 @@ TEST_F(PeerSecurityTest, NewCertificatesDisturbNoConnection) {
   EXPECT_THAT(a.recorder.log, Not(HasSubstr("lost 2 at")));
 }
 
+TEST_F(PeerSecurityTest, ARenewalLosesNoFrameThatIsBeingWritten) {
+  Node a(context_, 1, authority_.For(1)), b(context_, 2, authority_.For(2));
+  a.start = 7;
+  a.transport.Send(b.address, Frame("first"));
+  ASSERT_TRUE(RunUntil([&] { return b.recorder.frames.size() == 1; }));
+  RunFor(20);
+  // This takes many more turns of the loop than a handshake.
+  a.transport.Send(b.address, Frame(std::string(env::kFrameBytesMax, 'x')));
+  context_.restart();
+  for (int turn = 0; turn < 4; ++turn) context_.poll_one();
+  EXPECT_TRUE(a.tls.Update(authority_.For(1)).ok());
+  a.transport.OnCredentials();
+  a.transport.Send(b.address, Frame("last"));
+  EXPECT_TRUE(RunUntil([&] { return b.recorder.frames.size() == 3; }));
+  // The end of the old connection is neither a refusal nor a server's end.
+  a.transport.OnCredentials();
+  RunFor(100);
+  EXPECT_EQ(b.transport.refused(), 0u);
+  EXPECT_TRUE(b.recorder.down.empty());
+  EXPECT_TRUE(a.recorder.down.empty());
+}
+
 // Clocks differ: what one side takes for a good certificate is not valid yet
 // for the other.
 TEST_F(PeerSecurityTest, ARefusedRenewalCutsNothing) {

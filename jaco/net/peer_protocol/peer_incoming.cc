@@ -68,6 +68,13 @@ void PeerIncoming::Recheck() {
   if (!status.ok()) End(std::string(status.message()), false);
 }
 
+void PeerIncoming::Drain() {
+  draining_ = true;
+  handshake_timer_->Set(kDrainTime, [self = shared_from_this()] {
+    self->End("a newer connection has replaced it", false);
+  });
+}
+
 void PeerIncoming::End(absl::string_view reason, bool evidence) {
   Owner* const owner = owner_;
   if (owner == nullptr) return;

@@ -47,6 +47,9 @@ class PeerIncoming : public std::enable_shared_from_this<PeerIncoming> {
   void Recheck();
   // Ends the connection without a call of OnClosed.
   void Close();
+  // Reads what is still on its way for a short time, and then ends.
+  void Drain();
+  bool draining() const { return draining_; }
   // The connection ends soon because its peer is refused, who reads `last_word`
   // then.
   void Refuse(std::string last_word) {
@@ -68,6 +71,7 @@ class PeerIncoming : public std::enable_shared_from_this<PeerIncoming> {
  private:
   // How long the last word has to arrive.
   static constexpr Duration kFarewell = Milliseconds(200);
+  static constexpr Duration kDrainTime = Seconds(2);
 
   void Read();
   void OnBytes();
@@ -81,6 +85,7 @@ class PeerIncoming : public std::enable_shared_from_this<PeerIncoming> {
   std::string remote_;
   const std::unique_ptr<env::Timer> handshake_timer_;
   bool greeted_ = false;
+  bool draining_ = false;
   bool refused_ = false;
   env::PeerStart start_;
   std::string last_word_;

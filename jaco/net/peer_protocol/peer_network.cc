@@ -88,18 +88,10 @@ absl::Status PeerNetwork::OnHello(PeerIncoming* connection,
                                   const PeerHello& hello) {
   absl::Status status = CheckHello(*connection, hello);
   if (!status.ok()) return status;
-  // A peer has one connection to us; the newest is the one that it uses.
-  size_t peers = 0;
-  for (auto it = incoming_.begin(); it != incoming_.end();) {
-    const bool older =
-        it->get() != connection && (*it)->sender() == hello.sender;
-    if (older) {
-      JACO_RARE("peer: a new connection replaces an open one");
-    }
-    if (older) (*it)->Close();
-    if ((*it)->sender() != 0 && !older) ++peers;
-    it = older ? incoming_.erase(it) : std::next(it);
-  }
+  RetireConnectionsBefore(*connection);
+  const auto peers = static_cast<size_t>(std::count_if(
+      incoming_.begin(), incoming_.end(),
+      [](const auto& c) { return c->sender() != 0 && !c->draining(); }));
   if (peers > options_.incoming_max) {
     return MakeError(
         ErrorCode::kRateLimited,
@@ -108,6 +100,26 @@ absl::Status PeerNetwork::OnHello(PeerIncoming* connection,
   const auto outgoing = outgoing_.find(hello.sender);
   if (outgoing != outgoing_.end()) outgoing->second->Encourage();
   return absl::OkStatus();
+}
+
+// A peer writes to its newest connection. If it has only renewed its
+// credentials, frames may still be on their way in the one before.
+void PeerNetwork::RetireConnectionsBefore(const PeerIncoming& newest) {
+  const uint64_t start = newest.start().number;
+  for (auto it = incoming_.begin(); it != incoming_.end();) {
+    PeerIncoming& older = **it;
+    if (&older == &newest || older.sender() != newest.sender()) {
+      ++it;
+    } else if (start != 0 && older.start().number == start &&
+               !older.draining()) {
+      JACO_RARE("peer: a new connection replaces an open one");
+      older.Drain();
+      ++it;
+    } else {
+      older.Close();
+      it = incoming_.erase(it);
+    }
+  }
 }
 
 absl::Status PeerNetwork::CheckHello(PeerIncoming& connection,
@@ -199,7 +211,10 @@ void PeerNetwork::OnClosed(PeerIncoming* connection, absl::string_view reason,
       names == nullptr ? "" : absl::StrCat(" (", names->node_name, ")"), ": ",
       reason);
   const bool looked = peer == 0 && names != nullptr && evidence;
-  if (connection->silent() || looked || connection->refused()) {
+  const bool replaced = connection->draining();
+  if (replaced) {
+    logger_->Write(LogLevel::kDebug, "net", message);
+  } else if (connection->silent() || looked || connection->refused()) {
     // Load balancers look whether somebody listens, and nodes who it is; and
     // what is wrong with a start the receiver says itself.
     RefusedAsExpected(message);
@@ -210,7 +225,7 @@ void PeerNetwork::OnClosed(PeerIncoming* connection, absl::string_view reason,
   }
   incoming_.remove_if(
       [connection](const auto& c) { return c.get() == connection; });
-  if (!evidence || peer == 0 || receiver_ == nullptr) return;
+  if (!evidence || replaced || peer == 0 || receiver_ == nullptr) return;
   receiver_->OnStartEnded(connection->start());
   OnPeerDown(peer);
 }

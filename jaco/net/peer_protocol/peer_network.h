@@ -73,6 +73,7 @@ class PeerNetwork final : public env::Network,
                 bool evidence) override;
 
   void MakeRoomForAStranger();
+  void RetireConnectionsBefore(const PeerIncoming& newest);
   absl::Status CheckHello(PeerIncoming& connection, const PeerHello& hello);
   absl::Status CheckTime(PeerIncoming& connection, env::PeerId peer);
   bool IsMember(env::PeerId peer);

@@ -60,8 +60,9 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
   // The peer has just shown that it lives: a dial that waits need not.
   void Encourage();
   // Dials anew with the credentials in force. What has been written still
-  // arrives: the peer ends the old connection when it has the new one. Goes on
-  // with the old one, and tries again in a minute, when there is no new one.
+  // arrives: the peer ends the old connection soon after it has the new one.
+  // Goes on with the old one, and tries again in a minute, when there is no new
+  // one.
   void Renew();
   // Ends everything; no callback runs any more.
   void Close();
