@@ -467,6 +467,22 @@ TEST_F(PeerSecurityTest, ARenewalLosesNoFrameThatIsBeingWritten) {
   EXPECT_TRUE(a.recorder.down.empty());
 }
 
+// A late frame would make the process that has ended look alive again.
+TEST_F(PeerSecurityTest, TheEndOfAPeerClosesItsReplacedConnection) {
+  Node before(context_, 1, authority_.For(1)),
+      b(context_, 2, authority_.For(2));
+  auto after = std::make_unique<Node>(context_, 1, authority_.For(1));
+  before.start = after->start = 7;
+  before.transport.Send(b.address, Frame("1"));
+  ASSERT_TRUE(RunUntil([&] { return b.recorder.frames.size() == 1; }));
+  after->transport.Send(b.address, Frame("2"));
+  ASSERT_TRUE(RunUntil([&] { return b.recorder.frames.size() == 2; }));
+  after.reset();
+  ASSERT_TRUE(RunUntil([&] { return !b.recorder.down.empty(); }));
+  RunFor(200);
+  EXPECT_THAT(before.recorder.down, ElementsAre(2));
+}
+
 // Clocks differ: what one side takes for a good certificate is not valid yet
 // for the other.
 TEST_F(PeerSecurityTest, ARefusedRenewalCutsNothing) {

@@ -226,6 +226,7 @@ void PeerNetwork::OnClosed(PeerIncoming* connection, absl::string_view reason,
   incoming_.remove_if(
       [connection](const auto& c) { return c.get() == connection; });
   if (!evidence || replaced || peer == 0 || receiver_ == nullptr) return;
+  RetireConnectionsBefore(*connection);  // Closes one that is draining.
   receiver_->OnStartEnded(connection->start());
   OnPeerDown(peer);
 }

@@ -59,8 +59,8 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
   void Send(env::FramePtr frame);
   // The peer has just shown that it lives: a dial that waits need not.
   void Encourage();
-  // Dials anew with the credentials in force. What has been written still
-  // arrives: the peer ends the old connection soon after it has the new one.
+  // Dials anew with the credentials in force. The peer reads the old
+  // connection for a short time after it has the new one, and then ends it.
   // Goes on with the old one, and tries again in a minute, when there is no new
   // one.
   void Renew();

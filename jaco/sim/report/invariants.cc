@@ -240,8 +240,8 @@ constexpr Sentence kSentences[] = {
     {"operator_response",
      "An operator's request takes effect, or is refused if it is invalid."},
     {"peer_frames",
-     "Frames of admitted peers arrive intact and in order; queues are "
-     "bounded."},
+     "Frames of admitted peers arrive intact, and in order on each "
+     "connection; queues are bounded."},
     {"removal", "A node that was removed is no longer a member."},
     {"removal_keeps_keys",
      "A leader that lacks the keys removes no other member."},
