@@ -106,15 +106,16 @@ class TableWriter final : public SortedRowWriter {
  private:
   static constexpr char kSuffix[] = ".new";
 
-  // Returns the file for `family`, creating it if needed, or nullptr after an
+  // Returns the file for `key`, creating it if needed, or nullptr after an
   // error.
-  rocksdb::SstFileWriter* FileOf(Family family);
+  rocksdb::SstFileWriter* FileOf(Family family, absl::string_view key);
   void FinishFile(size_t family);
   void RemoveFiles();
 
   KvDatabase& db_;
   std::array<std::unique_ptr<rocksdb::SstFileWriter>, kStoredFamilies> files_;
   std::array<rocksdb::IngestExternalFileArg, kStoredFamilies> tables_;
+  std::array<bool, kStoredFamilies> has_empty_key_ = {};
   rocksdb::Status status_;
 };
 
@@ -130,9 +131,14 @@ void TableWriter::RemoveFiles() {
 }
 
 // Given the checksum, RocksDB need not read the file again to ingest it.
+// RocksDB 9.10 aborts if it is asked about a file that starts with the empty
+// key, and wants the checksums of all of a family's files or of none.
 void TableWriter::FinishFile(size_t family) {
   rocksdb::ExternalSstFileInfo file;
-  status_ = std::exchange(files_[family], nullptr)->Finish(&file);  // Syncs it.
+  status_ =
+      std::exchange(files_[family], nullptr)
+          ->Finish(has_empty_key_[family] ? nullptr : &file);  // Syncs it.
+  if (has_empty_key_[family]) return;
   tables_[family].files_checksums.push_back(file.file_checksum);
   tables_[family].files_checksum_func_names.push_back(
       file.file_checksum_func_name);
@@ -140,8 +146,10 @@ void TableWriter::FinishFile(size_t family) {
 
 // A layer can be much larger than usual. Its files must not be, because
 // freeing the space of one takes room for a second copy.
-rocksdb::SstFileWriter* TableWriter::FileOf(Family family) {
+rocksdb::SstFileWriter* TableWriter::FileOf(Family family,
+                                            absl::string_view key) {
   const auto number = static_cast<size_t>(family);
+  if (key.empty()) has_empty_key_[number] = true;
   std::unique_ptr<rocksdb::SstFileWriter>& file = files_[number];
   if (status_.ok() && file != nullptr &&
       file->FileSize() >= 2 * db_.sizes().file_bytes) {
@@ -163,13 +171,13 @@ rocksdb::SstFileWriter* TableWriter::FileOf(Family family) {
 
 void TableWriter::Put(Family family, absl::string_view key,
                       absl::string_view value) {
-  if (rocksdb::SstFileWriter* file = FileOf(family)) {
+  if (rocksdb::SstFileWriter* file = FileOf(family, key)) {
     status_ = file->Put(SliceOf(key), SliceOf(value));
   }
 }
 
 void TableWriter::Delete(Family family, absl::string_view key) {
-  if (rocksdb::SstFileWriter* file = FileOf(family)) {
+  if (rocksdb::SstFileWriter* file = FileOf(family, key)) {
     status_ = file->Delete(SliceOf(key));
   }
 }
