@@ -20,6 +20,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -310,9 +311,12 @@ absl::Status StatusOfExit(absl::string_view name,
   for (const absl::string_view raw :
        absl::StrSplit(exit->errors, '\n', absl::SkipWhitespace())) {
     const std::string line = MessageOfLine(raw);
-    if (cause.empty() || absl::StartsWith(line, "Fatal: "))
+    if (cause.empty() || absl::StartsWith(line, "Fatal: ")) {
       cause = absl::StrCat(absl::StripPrefix(line, "Fatal: "),
                            cause.empty() ? "" : ": ", cause);
+    } else if (cause.ends_with(':')) {  // It is only a heading so far.
+      absl::StrAppend(&cause, " ", absl::StripAsciiWhitespace(line));
+    }
   }
   return absl::UnknownError(absl::StrCat(name, " failed with exit code ",
                                          exit->code, cause.empty() ? "" : ": ",

@@ -75,6 +75,21 @@ TEST_F(ConfinedToolTest, NamesAMissingProgram) {
               ::testing::HasSubstr("no-such-tool is not installed"));
 }
 
+// The lines are shortened from `restic check` of 0.18.
+TEST(StatusOfExitTest, ContinuesAfterAHeading) {
+  ToolExit exit;
+  exit.code = 1;
+  exit.errors =
+      "error for tree cdc01485:\n"
+      "  decrypting blob <tree/cdc01485> from 40773231 failed\n"
+      "The repository contains damaged pack files.\n"
+      "Fatal: repository contains errors\n";
+  EXPECT_EQ(StatusOfExit("restic", exit).message(),
+            "restic failed with exit code 1: repository contains errors: "
+            "error for tree cdc01485: decrypting blob <tree/cdc01485> from "
+            "40773231 failed");
+}
+
 TEST_F(ConfinedToolTest, AListedPathStaysInTheCopy) {
   const std::string outside = root_ + "/outside";
   std::filesystem::create_hard_link(outside, root_ + "/twin");
