@@ -6,6 +6,8 @@
 readonly release_specific='^lib(absl_.*|fmt|re2|rocksdb|spdlog|yaml-cpp|Zydis)\.so'
 # The parts of glibc, which must match the host's loader and name services.
 readonly c_library='^(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so'
+# The libraries that come with GCC.
+readonly gcc_runtime='^lib(atomic|gcc_s|stdc\+\+)\.so'
 
 # loaded_libraries PROGRAM...: prints the paths of all libraries that they load.
 loaded_libraries() {
@@ -30,9 +32,33 @@ packages_of() {
   sed 's/: .*//' <<<"$owners" | sort --unique
 }
 
+# is_own_runtime PATH: whether the library belongs to a GCC that is not Debian's.
+# Hosts have only an older version of it.
+is_own_runtime() {
+  [[ "${1##*/}" =~ $gcc_runtime ]] && ! packages_of "${1#/usr}" >/dev/null 2>&1
+}
+
+# copy_own_runtime PATH DIRECTORY LICENSES: copies such a library, and adds the
+# version of the GCC that has compiled it to the sources in LICENSES.
+copy_own_runtime() {
+  local version
+  version="$(readelf --string-dump=.comment "$1" |
+    sed -n 's/.*GCC: (.*) \([0-9.]*\).*/\1/p' | sort --version-sort | tail -n 1)"
+  if [[ -z "$version" ]]; then
+    echo "$1 is not from Debian, and does not say which GCC it is from" >&2
+    return 1
+  fi
+  install -D -m 0644 --strip "$1" "$2/${1##*/}"
+  # Every version of GCC has these terms.
+  install -D -m 0644 /usr/share/doc/libstdc++6/copyright "$3/libstdc++6.copyright"
+  echo "gcc-${version%%.*} (= $version)" >>"$3/sources"
+  sort --unique --output="$3/sources" "$3/sources"
+}
+
 # copy_libraries KIND DIRECTORY LICENSES PROGRAM...: copies libraries to
 # DIRECTORY, and their licenses and versions to LICENSES. KIND is
-# `release_specific` or `all`. glibc is never copied.
+# `release_specific` or `all`. glibc is never copied, and the runtime of a GCC that
+# is not Debian's always is.
 copy_libraries() {
   local kind="$1" directory="$2" licenses="$3" libraries library name
   local files=()
@@ -40,7 +66,9 @@ copy_libraries() {
   for library in $libraries; do
     name="${library##*/}"
     if [[ "$name" =~ $c_library ]]; then continue; fi
-    if [[ "$kind" == all || "$name" =~ $release_specific ]]; then
+    if is_own_runtime "$library"; then
+      copy_own_runtime "$library" "$directory" "$licenses"
+    elif [[ "$kind" == all || "$name" =~ $release_specific ]]; then
       install -D -m 0644 "$library" "$directory/$name"
       files+=("${library#/usr}")
     fi
@@ -52,5 +80,5 @@ copy_libraries() {
       "$licenses/${package%:*}.copyright"
   done
   dpkg-query --show --showformat='${source:Package} (= ${source:Version})\n' \
-    $packages | sort --unique >"$licenses/sources"
+    $packages | sort --unique >>"$licenses/sources"
 }

@@ -112,6 +112,15 @@ class PackagesTest(unittest.TestCase):
     self.assertIn('rocksdb (= ', _output(
         'dpkg-deb', '-f', self.packages['jaco'], 'Static-Built-Using'))
 
+  def test_package_has_the_runtime_of_another_gcc(self) -> None:
+    built = _output('ldd', _PROGRAMS / 'jacod')
+    is_from_debian = bool(re.search(r'=> (/usr)?/lib/\S*/libstdc\+\+', built))
+    from_host = self.libraries_from_host(self.root / 'usr/bin/jacod', self.root)
+    self.assertEqual('libstdc++' in from_host, is_from_debian)
+    sources = _output('dpkg-deb', '-f', self.packages['jaco'],
+                      'Static-Built-Using')
+    self.assertEqual('gcc-' in sources, not is_from_debian)
+
   def test_client_package_starts_nothing(self) -> None:
     package = self.packages['jaco-client']
     files = _output('dpkg-deb', '--contents', package)
@@ -130,7 +139,7 @@ class PackagesTest(unittest.TestCase):
     for name in 'jaco', 'jacod', 'jaco-etcd', 'jaco-sim':
       self.assertLessEqual(
           set(self.libraries_from_host(tree / 'bin' / name, tree)),
-          {'libc', 'libm', 'libpthread', 'libresolv'})
+          {'libc', 'libdl', 'libm', 'libpthread', 'libresolv'})
     (directory / 'link').symlink_to(tree / 'bin/jacod')
     self.assertEqual(f'jaco-{_output(directory / "link", "--version")}',
                      f'{tree.name}\n')

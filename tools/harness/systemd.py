@@ -5,6 +5,7 @@ The caller must be root, in mount and network namespaces of its own.
 
 import contextlib
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -148,6 +149,10 @@ class SystemdHost:
     """Starts these programs with the package's units, user and settings."""
     self.copy(jacod, '/usr/local/bin/jacod')
     self.copy(jaco, '/usr/local/bin/jaco')
+    # The runtime of a GCC that is not Debian's.
+    for library in re.findall(r'=> (/(?!lib/|usr/lib/)\S+)', run('ldd', jacod)):
+      self.copy(library, f'/usr/local/lib/{Path(library).name}')
+    self.run('ldconfig /usr/local/lib')
     self.copy(_PACKAGING / 'jacod.yaml', '/etc/jaco/jacod.yaml')
     self.copy(_PACKAGING / 'jaco.sysusers', '/etc/sysusers.d/jaco.conf')
     for unit in 'jacod.service', 'jaco-agent.service':
