@@ -43,9 +43,11 @@ _LIKE_X86_64 = select({
     "//conditions:default": [],
 })
 
+# Debian's Abseil includes <ciso646>, which has a #warning in GCC 16.
+LANGUAGE_COPTS = ["-std=c++23", "-Wno-cpp"]
+
 # System headers are exempt: the compiler finds them in /usr/include.
-JACO_COPTS = [
-    "-std=c++20",
+JACO_COPTS = LANGUAGE_COPTS + [
     "-Wall",
     "-Wextra",
     "-Wnon-virtual-dtor",
@@ -211,7 +213,7 @@ def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
         # Coverage leaves out the files whose names have ".pb.".
         srcs = together(name + ".pb.cc", sources),
         hdrs = headers,
-        copts = ["-std=c++20"] + _LIKE_X86_64 + prelude.copts,
+        copts = LANGUAGE_COPTS + _LIKE_X86_64 + prelude.copts,
         visibility = visibility,
         deps = [_cc_label(dep) for dep in deps] + prelude.deps + [Label("//third_party:protobuf")],
         **kwargs

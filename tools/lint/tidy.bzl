@@ -54,7 +54,7 @@ def _lint(ctx, name, sources, unpaired, context, headers):
         ["-analyzer-config", "max-nodes=%d" % _ANALYZER_STEPS],
         before_each = "-Xclang",
     )
-    arguments.add_all(["-x", "c++", "-std=c++20", "-w"])
+    arguments.add_all(["-x", "c++", "-std=c++23", "-w"])
     arguments.add_all(context.quote_includes, before_each = "-iquote")
     arguments.add_all(context.includes, before_each = "-I")
     arguments.add_all(context.system_includes, before_each = "-isystem")

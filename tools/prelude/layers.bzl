@@ -44,7 +44,7 @@ LAYERS = {
     ),
 }
 
-# clang 14 crashes on a chain of six precompiled headers, and tests add one. So
+# A chain of six precompiled headers has crashed clang, and tests add one. So
 # these layers repeat the headers of the layer below instead of continuing it.
 LAYERS["app"] = struct(
     base = "messages",

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <ranges>
 
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/errno_status.h"
@@ -147,10 +148,8 @@ absl::Status TreeEditor::Commit(const Edits& edits) const {
   if (edits.empty()) return absl::OkStatus();
   if (syncfs(tree_.at) != 0)
     return env::ErrnoStatus("sync", "the volume", errno);
-  // NOLINTNEXTLINE(modernize-loop-convert): clang 14 lacks views::reverse.
-  for (auto it = edits.rbegin(); it != edits.rend(); ++it) {
-    if (!Remove(it->first, it->second))
-      return env::ErrnoStatus("remove", it->first, errno);
+  for (const auto& [path, edit] : std::views::reverse(edits)) {
+    if (!Remove(path, edit)) return env::ErrnoStatus("remove", path, errno);
   }
   for (const auto& [path, edit] : edits) {
     if (!Install(path, edit)) return env::ErrnoStatus("write", path, errno);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <ranges>
 #include <set>
 #include <string>
 
@@ -141,10 +142,7 @@ std::set<std::string> ForgottenSuccessors(const JobTables& tables,
 // Checks the newest allocations first, because they change most often.
 bool HasCurrentAssignments(const HostIndex& host, const Poll& poll) {
   int known = 0;
-  // Clang before 16 cannot compile std::views::reverse from libstdc++.
-  // NOLINTNEXTLINE(modernize-loop-convert)
-  for (auto it = host.unfinished.rbegin(); it != host.unfinished.rend(); ++it) {
-    const Allocation* allocation = it->second;
+  for (const auto& [id, allocation] : std::views::reverse(host.unfinished)) {
     if (allocation->held()) continue;
     if (!Knows(poll, *allocation)) return false;
     ++known;

@@ -27,7 +27,7 @@ namespace {
 
 // Returns null if there is no such member.
 const boost::json::value& PlanMember(const boost::json::value& object,
-                                     const std::string& key) {
+                                     boost::json::string_view key) {
   static const auto& null = *new boost::json::value;
   const boost::json::value* member =
       object.is_object() ? object.get_object().if_contains(key) : nullptr;

@@ -1,6 +1,7 @@
 #include "jaco/sim/cluster/jobs/volumes/sim_copier.h"
 
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,10 +23,9 @@ jobs::VolumeResult ListVolumeBackups(const VolumeSite& site,
                                      const jobs::BackupRepository& repository) {
   jobs::VolumeResult result;
   std::vector<std::string> ids;
-  // NOLINTNEXTLINE(modernize-loop-convert): clang 14 lacks views::reverse.
-  for (auto it = site.backups.rbegin(); it != site.backups.rend(); ++it) {
-    *result.add_snapshots() = it->snapshot;
-    ids.push_back(it->snapshot.id());
+  for (const auto& backup : std::views::reverse(site.backups)) {
+    *result.add_snapshots() = backup.snapshot;
+    ids.push_back(backup.snapshot.id());
   }
   *result.mutable_changes() = jobs::CompareBackups(repository, ids, {});
   JACO_CHECK_MSG(result.changes().lost().empty(),
@@ -114,11 +114,10 @@ std::optional<VolumeData> SimCopier::SourceOf(
                      step.kind() == jobs::COPY_KIND_REFRESH);
   if (step.kind() == jobs::COPY_KIND_BACKUP)
     return Read(item.volume().directory(), /*freezes=*/true);
-  // NOLINTNEXTLINE(modernize-loop-convert): clang 14 lacks views::reverse.
-  for (auto it = site_.backups.rbegin(); it != site_.backups.rend(); ++it) {
-    if (it->snapshot.volume().name() == item.volume().name() &&
-        (item.snapshot().empty() || item.snapshot() == it->snapshot.id()))
-      return it->data;
+  for (const auto& backup : std::views::reverse(site_.backups)) {
+    if (backup.snapshot.volume().name() == item.volume().name() &&
+        (item.snapshot().empty() || item.snapshot() == backup.snapshot.id()))
+      return backup.data;
   }
   return std::nullopt;
 }
