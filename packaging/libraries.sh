@@ -80,5 +80,6 @@ copy_libraries() {
       "$licenses/${package%:*}.copyright"
   done
   dpkg-query --show --showformat='${source:Package} (= ${source:Version})\n' \
-    $packages | sort --unique >>"$licenses/sources"
+    $packages >>"$licenses/sources"
+  sort --unique --output="$licenses/sources" "$licenses/sources"
 }

@@ -69,7 +69,10 @@ class Layer:
     shutil.copy(program, self.place(path or program))
     needed = subprocess.run(['ldd', program], capture_output=True, text=True)
     for library in re.findall(r'/\S+', needed.stdout):
-      shutil.copy(library, self.place(library))
+      # An image has no cache of the loader, which finds those of another GCC.
+      found = library.startswith(('/lib', '/usr/lib'))
+      shutil.copy(library, self.place(
+          library if found else f'/usr/lib/{Path(library).name}'))
 
 
 class Layout:
