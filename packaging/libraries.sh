@@ -25,7 +25,7 @@ loaded_libraries() {
 packages_of() {
   local owners
   owners="$(dpkg-query --search "$@" "${@/#//usr}" 2>/dev/null || true)"
-  if (($(wc --lines <<<"$owners") != $#)); then
+  if [[ -z "$owners" ]] || (($(wc --lines <<<"$owners") != $#)); then
     echo "Not all of these libraries come from Debian packages: $*" >&2
     return 1
   fi
