@@ -138,7 +138,7 @@ bool EnterToolRoot(const Tool& tool, const std::string& program,
   if (!AddDataMounts(tool.readable, MOUNT_ATTR_RDONLY, mounts) ||
       !AddDataMounts(tool.writable, 0, mounts) ||
       mount("tmpfs", "/dev", "tmpfs", MS_NODEV | MS_NOSUID, "mode=700") != 0 ||
-      chdir("/dev") != 0 || chroot(".") != 0) {
+      chroot("/dev") != 0 || chdir("/") != 0) {
     return false;
   }
   for (const char* path : {"/etc", "/proc", "/tmp"}) mkdir(path, 0700);

@@ -212,13 +212,11 @@ void PeerNetwork::OnClosed(PeerIncoming* connection, absl::string_view reason,
       reason);
   const bool looked = peer == 0 && names != nullptr && evidence;
   const bool replaced = connection->draining();
-  if (replaced) {
-    logger_->Write(LogLevel::kDebug, "net", message);
-  } else if (connection->silent() || looked || connection->refused()) {
+  if (!replaced && (connection->silent() || looked || connection->refused())) {
     // Load balancers look whether somebody listens, and nodes who it is; and
     // what is wrong with a start the receiver says itself.
     RefusedAsExpected(message);
-  } else if (peer == 0 || !evidence) {
+  } else if (!replaced && (peer == 0 || !evidence)) {
     Refused(names == nullptr ? strangers_ : refusals_, KindOf(reason), message);
   } else {
     logger_->Write(LogLevel::kDebug, "net", message);
