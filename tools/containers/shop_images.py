@@ -2,12 +2,13 @@
 
 import hashlib
 import json
-import re
 import shutil
 import subprocess
 import tarfile
 from pathlib import Path
 from typing import Any
+
+from harness.commands import is_system_library, libraries_of
 
 OCI = 'application/vnd.oci.image'
 
@@ -67,12 +68,10 @@ class Layer:
   def add_program(self, program: str | Path, path: str = '') -> None:
     """Copies a program and the shared libraries that it needs."""
     shutil.copy(program, self.place(path or program))
-    needed = subprocess.run(['ldd', program], capture_output=True, text=True)
-    for library in re.findall(r'/\S+', needed.stdout):
-      # An image has no cache of the loader, which finds those of another GCC.
-      found = library.startswith(('/lib', '/usr/lib'))
-      shutil.copy(library, self.place(
-          library if found else f'/usr/lib/{Path(library).name}'))
+    for library in libraries_of(program):
+      # Without a cache, the loader searches only the system's directories.
+      directory = library.parent if is_system_library(library) else '/usr/lib'
+      shutil.copy(library, self.place(Path(directory, library.name)))
 
 
 class Layout:

@@ -1,5 +1,6 @@
 """Runs programs."""
 
+import re
 import subprocess
 from pathlib import Path
 
@@ -37,6 +38,18 @@ def start(log: Path, *command: str | Path) -> subprocess.Popen[bytes]:
   with log.open('ab') as file:
     return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=file,
                             stderr=file)
+
+
+def libraries_of(program: str | Path) -> list[Path]:
+  """Returns the shared libraries of a program, and its loader."""
+  # ldd fails for a static program, which has none.
+  listing = subprocess.run(['ldd', program], capture_output=True, text=True)
+  return [Path(path) for path in re.findall(r'/\S+', listing.stdout)]
+
+
+def is_system_library(library: Path) -> bool:
+  """False for the runtime of a GCC that is not Debian's."""
+  return str(library).startswith(('/lib', '/usr/lib'))
 
 
 def child_of(process: subprocess.Popen[bytes]) -> int:

@@ -5,7 +5,6 @@ The caller must be root, in mount and network namespaces of its own.
 
 import contextlib
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -15,7 +14,7 @@ from pathlib import Path
 
 from harness import namespaces
 from harness.cgroups import Cgroups
-from harness.commands import SYSTEM_PATH, run
+from harness.commands import SYSTEM_PATH, is_system_library, libraries_of, run
 from harness.machine import Machine
 from harness.network import Switch
 from harness.wait import Failure, check, wait
@@ -149,9 +148,9 @@ class SystemdHost:
     """Starts these programs with the package's units, user and settings."""
     self.copy(jacod, '/usr/local/bin/jacod')
     self.copy(jaco, '/usr/local/bin/jaco')
-    # The runtime of a GCC that is not Debian's.
-    for library in re.findall(r'=> (/(?!lib/|usr/lib/)\S+)', run('ldd', jacod)):
-      self.copy(library, f'/usr/local/lib/{Path(library).name}')
+    for library in libraries_of(jacod):
+      if not is_system_library(library):
+        self.copy(library, f'/usr/local/lib/{library.name}')
     self.run('ldconfig /usr/local/lib')
     self.copy(_PACKAGING / 'jacod.yaml', '/etc/jaco/jacod.yaml')
     self.copy(_PACKAGING / 'jaco.sysusers', '/etc/sysusers.d/jaco.conf')
