@@ -32,15 +32,21 @@ packages_of() {
   sed 's/: .*//' <<<"$owners" | sort --unique
 }
 
-# is_own_runtime PATH: whether the library belongs to a GCC that is not Debian's.
+# add_sources LICENSES: adds the lines of standard input to the list of sources.
+add_sources() {
+  cat >>"$1/sources"
+  sort --unique --output="$1/sources" "$1/sources"
+}
+
+# is_from_other_gcc PATH: whether the library belongs to a GCC that is not Debian's.
 # Hosts have only an older version of it.
-is_own_runtime() {
+is_from_other_gcc() {
   [[ "${1##*/}" =~ $gcc_runtime ]] && ! packages_of "${1#/usr}" >/dev/null 2>&1
 }
 
-# copy_own_runtime PATH DIRECTORY LICENSES: copies such a library, and adds the
+# copy_gcc_runtime PATH DIRECTORY LICENSES: copies such a library, and adds the
 # version of the GCC that has compiled it to the sources in LICENSES.
-copy_own_runtime() {
+copy_gcc_runtime() {
   local version
   version="$(readelf --string-dump=.comment "$1" |
     sed -n 's/.*GCC: (.*) \([0-9.]*\).*/\1/p' | sort --version-sort | tail -n 1)"
@@ -51,8 +57,7 @@ copy_own_runtime() {
   install -D -m 0644 --strip "$1" "$2/${1##*/}"
   # Every version of GCC has these terms.
   install -D -m 0644 /usr/share/doc/libstdc++6/copyright "$3/libstdc++6.copyright"
-  echo "gcc-${version%%.*} (= $version)" >>"$3/sources"
-  sort --unique --output="$3/sources" "$3/sources"
+  echo "gcc-${version%%.*} (= $version)" | add_sources "$3"
 }
 
 # copy_libraries KIND DIRECTORY LICENSES PROGRAM...: copies libraries to
@@ -66,8 +71,8 @@ copy_libraries() {
   for library in $libraries; do
     name="${library##*/}"
     if [[ "$name" =~ $c_library ]]; then continue; fi
-    if is_own_runtime "$library"; then
-      copy_own_runtime "$library" "$directory" "$licenses"
+    if is_from_other_gcc "$library"; then
+      copy_gcc_runtime "$library" "$directory" "$licenses"
     elif [[ "$kind" == all || "$name" =~ $release_specific ]]; then
       install -D -m 0644 "$library" "$directory/$name"
       files+=("${library#/usr}")
@@ -80,6 +85,5 @@ copy_libraries() {
       "$licenses/${package%:*}.copyright"
   done
   dpkg-query --show --showformat='${source:Package} (= ${source:Version})\n' \
-    $packages >>"$licenses/sources"
-  sort --unique --output="$licenses/sources" "$licenses/sources"
+    $packages | add_sources "$licenses"
 }
