@@ -467,6 +467,20 @@ TEST_F(PeerSecurityTest, ARenewalLosesNoFrameThatIsBeingWritten) {
   EXPECT_TRUE(a.recorder.down.empty());
 }
 
+TEST_F(PeerSecurityTest, ASecondRenewalKeepsTheOnlyConnection) {
+  Node a(context_, 1, authority_.For(1)), b(context_, 2, authority_.For(2));
+  a.start = 7;
+  a.transport.Send(b.address, Frame("first"));
+  ASSERT_TRUE(RunUntil([&] { return b.recorder.frames.size() == 1; }));
+  RunFor(20);
+  a.transport.OnCredentials();
+  a.transport.OnCredentials();
+  a.transport.Send(b.address, Frame("last"));
+  EXPECT_TRUE(RunUntil([&] { return b.recorder.frames.size() == 2; }));
+  RunFor(100);
+  EXPECT_TRUE(b.recorder.down.empty());
+}
+
 // A late frame would make the process that has ended look alive again.
 TEST_F(PeerSecurityTest, TheEndOfAPeerClosesItsReplacedConnection) {
   Node before(context_, 1, authority_.For(1)),

@@ -109,13 +109,18 @@ void PeerOutgoing::Encourage() {
 
 void PeerOutgoing::Renew() {
   if (closed_ || link_ == nullptr) return;
-  CloseReplaced();
   renew_timer_->Cancel();
   if (link_->writing) {
     JACO_RARE("peer: credentials change during a write");
   }
-  replaced_ = std::exchange(link_, nullptr);
-  if (!replaced_->connected) CloseReplaced();
+  const LinkPtr link = std::exchange(link_, nullptr);
+  if (link->connected) {
+    CloseReplaced();
+    replaced_ = link;
+  } else {
+    // Keeps the replaced connection, or the peer would think that we are down.
+    link->stream->Close();
+  }
   Dial();
 }
 
