@@ -293,11 +293,8 @@ class Copier final : public PosixVolumeCopier {
     worker.channel.assign(ours.get(), error);
     if (error) return env::ErrnoStatus("start", kWorkerName, error.value());
     ours.Release();
-    std::vector<std::string> variables;
-    if (const char* path = getenv("LD_LIBRARY_PATH"))
-      variables.push_back(absl::StrCat("LD_LIBRARY_PATH=", path));
     const auto pid = env::SpawnSelf(
-        {kWorkerName, kWorkerArgument}, env::WithFetchVariables(variables),
+        {kWorkerName, kWorkerArgument}, env::WithFetchVariables({}),
         {input.get(), worker.output.get(), -1, theirs.get(), connection});
     if (!pid.ok()) return pid.status();
     worker.pid = *pid;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -49,11 +50,16 @@ absl::StatusOr<std::string> RunClient(const Worker& worker,
     path = *installed;
   }
   arguments.insert(arguments.begin(), "jaco");
+  std::vector<std::string> variables = {
+      "JACO_SOCKET=" + worker.order().server_socket(),
+      "JACO_BACKUP_PASSPHRASE=" + passphrase};
+  // The client needs the same libraries as this program.
+  if (const char* const libraries = getenv("LD_LIBRARY_PATH"))
+    variables.push_back(absl::StrCat("LD_LIBRARY_PATH=", libraries));
   const auto result = env::RunProgram(
       {.path = path,
        .arguments = arguments,
-       .variables = {"JACO_SOCKET=" + worker.order().server_socket(),
-                     "JACO_BACKUP_PASSPHRASE=" + passphrase},
+       .variables = variables,
        .watch = [&] {
          const absl::Status status = worker.Sleep(Duration());
          return status.ok() ? CheckSpace(worker, worker.order().volume_dir())

@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -27,13 +26,6 @@ constexpr Duration kLookAgainMin = Milliseconds(2);
 constexpr Duration kLookAgainMax = Seconds(1);
 constexpr size_t kSignalsWaitingMax = 16;
 constexpr size_t kScriptsWaitingMax = 64;
-
-// Returns the environment variables needed to load this program's libraries.
-std::vector<std::string> LoaderVariables() {
-  const char* const path = getenv("LD_LIBRARY_PATH");
-  if (path == nullptr) return {};
-  return {absl::StrCat("LD_LIBRARY_PATH=", path)};
-}
 
 }  // namespace
 
@@ -193,7 +185,7 @@ absl::Status SupervisorClient::Spawn(int control) {
   const auto pid =
       env::SpawnSelf({kSupervisorName, std::string(kSupervisorArgument),
                       id_.allocation, id_.task},
-                     env::WithFetchVariables(LoaderVariables()),
+                     env::WithFetchVariables({}),
                      {launch_spec.get(), -1, -1, control, listener.get(),
                       outside_.SecretsOf(id_)->get()});
   if (!pid.ok()) return pid.status();

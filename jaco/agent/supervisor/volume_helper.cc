@@ -9,7 +9,6 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cerrno>
 #include <csignal>
-#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -166,12 +165,9 @@ std::unique_ptr<env::ByteStream> StartVolumeHelper(
   env::Descriptor theirs;
   auto stream = OpenExecStream(context, &theirs);
   if (stream == nullptr) return nullptr;
-  std::vector<std::string> variables;
-  if (const char* libraries = getenv("LD_LIBRARY_PATH"))
-    variables.push_back(absl::StrCat("LD_LIBRARY_PATH=", libraries));
   const auto pid =
-      env::SpawnSelf({"jaco-volume", kVolumeHelperArgument, path, action},
-                     variables, {-1, -1, -1, theirs.get()});
+      env::SpawnSelf({"jaco-volume", kVolumeHelperArgument, path, action}, {},
+                     {-1, -1, -1, theirs.get()});
   if (!pid.ok()) return nullptr;
   ReapVolumeHelper(context, *pid);
   return stream;

@@ -41,8 +41,7 @@ std::vector<std::string> AgentVariables(bool dev) {
   std::vector<std::string> variables = {
       absl::StrCat(kAgentParentVariable, "=", getpid())};
   if (dev) variables.push_back(absl::StrCat(kAgentDevVariable, "=1"));
-  for (const char* name :
-       {"PATH", "LANG", "TZ", "HOME", "USER", "LD_LIBRARY_PATH"}) {
+  for (const char* name : {"PATH", "LANG", "TZ", "HOME", "USER"}) {
     if (const char* const value = getenv(name)) {
       variables.push_back(absl::StrCat(name, "=", value));
     }

@@ -38,6 +38,33 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     (self.path() / 'large').write_bytes(os.urandom(1 << 20))
     return repository
 
+  def test_the_client_gets_the_library_path_of_the_server(self):
+    self.begin()
+    jacod, jaco = self.node.programs
+    # The cluster's backup runs the client that is beside jacod.
+    client = self.files / 'jaco'
+    path = f'{self.files}:{os.environ.get("LD_LIBRARY_PATH", "/lib")}'
+    client.write_text(f'#!/bin/sh\n[ "$LD_LIBRARY_PATH" = "{path}" ] && '
+                      f'exec {os.path.abspath(jaco)} "$@"\n')
+    client.chmod(0o755)
+    self.node.kill_with_tasks()
+    self.node.use(shutil.copy(jacod, self.files), jaco)
+    with mock.patch.dict(os.environ, LD_LIBRARY_PATH=path):
+      self.node.start()
+    repository = self.files / 'repository'
+    repository.mkdir()
+    wait('the leader', lambda: self.node.call('GET', '/v1/nodes')[0] == 200)
+    self.volume('repository', 'add', 'main', str(repository), '--cluster',
+                '--volumes=none', f'--passphrase-file={self.key}')
+
+    def backups():
+      return [one['ID'] for one in self.get('/v1/volumes/operations')
+              if 'cluster' in one['Kind']]
+
+    wait('the backup', backups)
+    backup = self.outcome(backups()[0])
+    self.assertEqual(backup['Phase'], 'done', backup)
+
   def test_a_faulty_pack_of_another_backup(self):
     repository = self.begin_with_large_file()
     first = self.outcome(self.operate('backup', 'rows'))['Backups'][0]['ID']

@@ -13,6 +13,7 @@
 #include <system_error>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
 #include "jaco/env/posix/errno_status.h"
 
 namespace jaco::env {
@@ -162,8 +163,12 @@ void Detach(posix_spawnattr_t* attributes) {
 absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
                               const std::vector<std::string>& variables,
                               const std::vector<int>& files) {
+  std::vector<std::string> all = variables;
+  // The program may find its libraries only through this variable.
+  if (const char* const path = getenv("LD_LIBRARY_PATH"))
+    all.push_back(absl::StrCat("LD_LIBRARY_PATH=", path));
   // This path refers to the running program even if its file was replaced.
-  return Spawn("/proc/self/exe", arguments, variables, files);
+  return Spawn("/proc/self/exe", arguments, all, files);
 }
 
 absl::StatusOr<int> Spawn(const std::string& program,
