@@ -39,17 +39,21 @@ add_sources() {
 }
 
 # is_from_other_gcc PATH: whether the library belongs to a GCC that is not Debian's.
-# Hosts have only an older version of it.
+# Hosts have only an older version of it. ldconfig can point Debian's link at it.
 is_from_other_gcc() {
-  [[ "${1##*/}" =~ $gcc_runtime ]] && ! packages_of "${1#/usr}" >/dev/null 2>&1
+  local file
+  [[ "${1##*/}" =~ $gcc_runtime ]] && file="$(realpath "$1")" &&
+    ! packages_of "${file#/usr}" >/dev/null 2>&1
 }
 
-# copy_gcc_runtime PATH DIRECTORY LICENSES: copies such a library, and adds the
-# version of the GCC that has compiled it to the sources in LICENSES.
+# copy_gcc_runtime PATH DIRECTORY LICENSES: copies such a library, and records in
+# LICENSES which GCC has compiled it.
 copy_gcc_runtime() {
-  local version
-  version="$(readelf --string-dump=.comment "$1" |
-    sed -n 's/.*GCC: (.*) \([0-9.]*\).*/\1/p' | sort --version-sort | tail -n 1)"
+  local build version
+  # The start-up files that are linked in can be from an older GCC.
+  build="$(readelf --string-dump=.comment "$1" |
+    sed -n 's/.*GCC: \((.*)\) \([0-9.]*\).*/\2 \1/p' | sort --version-sort | tail -n 1)"
+  version="${build%% *}"
   if [[ -z "$version" ]]; then
     echo "$1 is not from Debian, and does not say which GCC it is from" >&2
     return 1
@@ -58,6 +62,7 @@ copy_gcc_runtime() {
   # Every version of GCC has these terms.
   install -D -m 0644 /usr/share/doc/libstdc++6/copyright "$3/libstdc++6.copyright"
   echo "gcc-${version%%.*} (= $version)" | add_sources "$3"
+  echo "This is the runtime of GCC $build, not Debian's." >"$3/${1##*/}.origin"
 }
 
 # copy_libraries KIND DIRECTORY LICENSES PROGRAM...: copies libraries to

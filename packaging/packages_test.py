@@ -15,6 +15,7 @@ import time
 import unittest
 from typing import Dict, List
 
+from harness.commands import libraries_of, succeeds
 from harness.main import main
 
 _PROGRAMS = pathlib.Path('jaco/cmd')
@@ -113,13 +114,17 @@ class PackagesTest(unittest.TestCase):
         'dpkg-deb', '-f', self.packages['jaco'], 'Static-Built-Using'))
 
   def test_package_has_the_runtime_of_another_gcc(self) -> None:
-    built = _output('ldd', _PROGRAMS / 'jacod')
-    is_from_debian = bool(re.search(r'=> (/usr)?/lib/\S*/libstdc\+\+', built))
+    runtime, = (library.resolve()
+                for library in libraries_of(_PROGRAMS / 'jacod')
+                if library.name.startswith('libstdc++'))
+    is_from_debian = succeeds('dpkg-query', '--search', runtime)
     from_host = self.libraries_from_host(self.root / 'usr/bin/jacod', self.root)
     self.assertEqual('libstdc++' in from_host, is_from_debian)
     sources = _output('dpkg-deb', '-f', self.packages['jaco'],
                       'Static-Built-Using')
     self.assertEqual('gcc-' in sources, not is_from_debian)
+    origin = self.root / 'usr/share/doc/jaco/licenses/libstdc++.so.6.origin'
+    self.assertEqual(origin.exists(), not is_from_debian)
 
   def test_client_package_starts_nothing(self) -> None:
     package = self.packages['jaco-client']
