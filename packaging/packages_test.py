@@ -126,6 +126,15 @@ class PackagesTest(unittest.TestCase):
     origin = self.root / 'usr/share/doc/jaco/licenses/libstdc++.so.6.origin'
     self.assertEqual(origin.exists(), not is_from_debian)
 
+  def test_gdb_can_find_the_debug_symbols(self) -> None:
+    for name, program in ('jaco', 'jacod'), ('jaco-sim', 'jaco-sim'):
+      notes = _output('readelf', '--notes', self.root / 'usr/bin' / program)
+      self.assertIn('Build ID: ', notes)
+      build_id = notes.split('Build ID: ')[1].split()[0]
+      self.assertIn(
+          f'/usr/lib/debug/.build-id/{build_id[:2]}/{build_id[2:]}.debug',
+          _output('dpkg-deb', '--contents', self.packages[f'{name}-dbgsym']))
+
   def test_client_package_starts_nothing(self) -> None:
     package = self.packages['jaco-client']
     files = _output('dpkg-deb', '--contents', package)
