@@ -58,6 +58,11 @@ copy_gcc_runtime() {
     echo "$1 is not from Debian, and does not say which GCC it is from" >&2
     return 1
   fi
+  # The host's C++ libraries load this copy too.
+  if ((${version%%.*} < 14)); then
+    echo "$1 is from GCC $version, but Debian 13's libraries need 14 or later" >&2
+    return 1
+  fi
   install -D -m 0644 --strip "$1" "$2/${1##*/}"
   # Every version of GCC has these terms.
   install -D -m 0644 /usr/share/doc/libstdc++6/copyright "$3/libstdc++6.copyright"

@@ -126,6 +126,16 @@ class PackagesTest(unittest.TestCase):
     origin = self.root / 'usr/share/doc/jaco/licenses/libstdc++.so.6.origin'
     self.assertEqual(origin.exists(), not is_from_debian)
 
+  def test_a_runtime_that_is_too_old_for_debian_13_is_refused(self) -> None:
+    directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+    library = directory / 'libstdc++.so.6'
+    _output('as', '-o', library, input='.ident "GCC: (other) 13.2.0"\n')
+    done = subprocess.run(
+        ['bash', '-ec', '. packaging/libraries.sh; copy_gcc_runtime "$@"', '-',
+         library, directory / 'lib', directory], capture_output=True, text=True)
+    self.assertEqual(done.returncode, 1)
+    self.assertIn('is from GCC 13.2.0', done.stderr)
+
   def test_gdb_can_find_the_debug_symbols(self) -> None:
     for name, program in ('jaco', 'jacod'), ('jaco-sim', 'jaco-sim'):
       notes = _output('readelf', '--notes', self.root / 'usr/bin' / program)
