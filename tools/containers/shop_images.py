@@ -70,8 +70,9 @@ class Layer:
     shutil.copy(program, self.place(path or program))
     for library in libraries_of(program):
       # Without a cache, the loader searches only the system's directories.
-      directory = library.parent if is_system_library(library) else '/usr/lib'
-      shutil.copy(library, self.place(Path(directory, library.name)))
+      shutil.copy(library, self.place(
+          library if is_system_library(library)
+          else f'/usr/lib/{library.name}'))
 
 
 class Layout:
