@@ -84,7 +84,7 @@ job "shop" {
 
   group "web" {
     count          = 2
-    shutdown_delay = "3s"
+    shutdown_delay = "5s"
 
     network {
       mode = "bridge"
@@ -213,6 +213,12 @@ job "shop" {
       template {
         destination = "local/ca.crt"
         data        = "{{ with nomadVar \"nomad/jobs/shop/proxy\" }}{{ .ca }}{{ end }}"
+      }
+
+      # Traefik generates a certificate for each change of its routes, and keeps
+      # the old routes meanwhile. That must end within the shutdown_delay of "web".
+      resources {
+        cpu = 1000
       }
     }
   }
