@@ -48,7 +48,7 @@ def libraries_of(program: str | Path) -> list[Path]:
 
 
 def is_system_library(library: Path) -> bool:
-  """False for the runtime of a GCC that is not Debian's."""
+  """Whether it is in the loader's default directories."""
   return str(library).startswith(('/lib', '/usr/lib'))
 
 
