@@ -57,7 +57,8 @@ absl::StatusOr<int> Spawn(const std::string& program,
                           const std::vector<std::string>& arguments,
                           const std::vector<std::string>& variables,
                           const std::vector<int>& files);
-// Like `Spawn`, but starts the currently running program.
+// Like `Spawn`, but starts the currently running program, and passes on
+// LD_LIBRARY_PATH.
 absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
                               const std::vector<std::string>& variables,
                               const std::vector<int>& files);
