@@ -17,7 +17,7 @@ from typing import Any, Iterator, List, NamedTuple
 import grpc  # type: ignore[import]
 from etcd3 import etcdrpc  # type: ignore[import]
 
-from harness.wait import check
+from harness.wait import check, wait
 from servers import Server, Servers, parser, program_of
 
 MIB = 1 << 20
@@ -27,6 +27,8 @@ SIZES = {1_000: 40, 4_000: 50, 16_000: 9, 100_000: 1}
 CALL_SECONDS = 60
 PERIOD_SECONDS = 60  # Of compactions, lists and the leases of events.
 GROWTH_MAX = 1.15
+# A server tests for free space by allocating this file and removing it at once.
+SPACE_PROBE = 'keys.room'
 
 
 class Sample(NamedTuple):
@@ -40,8 +42,12 @@ def sample_of(server: Server) -> Sample:
   disk = 0
   for directory, _, names in os.walk(server.data):
     for name in names:
+      path = Path(directory, name)
+      if name == SPACE_PROBE:
+        wait(f'the removal of {path}', lambda: not path.exists(), seconds=10)
+        continue
       try:
-        disk += os.lstat(os.path.join(directory, name)).st_blocks * 512
+        disk += path.lstat().st_blocks * 512
       except FileNotFoundError:
         continue
   return Sample(int(status.split('RssAnon:')[1].split()[0]) << 10, disk)
