@@ -102,6 +102,8 @@ struct ApplyBatch {
   bool opened = false;    // False if `opening` failed for lack of disk space.
   bool has_rows = false;  // True if a store is open, possibly the previous one.
   std::string note;       // A message to log for operators.
+  // Meaningful only if `opened` is true. See StoreDir::SetUnconfirmed.
+  bool unconfirmed = false;
   std::vector<WriteResults> results;  // Only those of awaited commands.
   std::vector<std::unique_ptr<PendingRead>> answered;
   // Reads that ran into corruption, and the first of their errors. The store

@@ -36,7 +36,8 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
   absl::Status status;
   must_set_aside_ |= batch.opening == ApplyBatch::Opening::kReset;
   if (batch.opening == ApplyBatch::Opening::kAdopt) {
-    status = dir_.Adopt(fs);
+    status = dir_.SetUnconfirmed(fs, true);
+    if (status.ok()) status = dir_.Adopt(fs);
   } else if (must_set_aside_) {
     status = dir_.SetAside(fs, diverged_);
   }
@@ -48,6 +49,9 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
     return absl::OkStatus();
   }
   if (!status.ok()) return status;
+  const absl::StatusOr<bool> unconfirmed = dir_.IsUnconfirmed(fs);
+  if (!unconfirmed.ok()) return unconfirmed.status();
+  batch.unconfirmed = *unconfirmed;
   absl::StatusOr<std::unique_ptr<kv::Machine>> machine =
       kv::Machine::Open(backend_->rows());
   if (!machine.ok()) return machine.status();

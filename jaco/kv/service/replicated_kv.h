@@ -148,8 +148,11 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
 
   // Returns true if the store is open and not about to be replaced.
   bool HasRows() const;
-  // See StoreRecovery.
-  uint64_t downloads() const { return recovery_.downloads(); }
+  // See LocalStore.
+  bool is_unconfirmed_download() const {
+    return store_.is_unconfirmed_download();
+  }
+  void ConfirmDownload() { store_.ConfirmDownload(); }
   // Says whether space waits to be freed, which an archive can prevent.
   SpaceReclaimer::Need space_need() const;
   // Returns a number that changes before the store's files are closed or

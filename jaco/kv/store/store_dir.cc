@@ -20,6 +20,10 @@ std::string DamagedPath(const StoreDir& place) {
   return absl::StrCat(place.parent, "/", kCorruptStoreDirectory);
 }
 
+std::string UnconfirmedPath(const StoreDir& place) {
+  return absl::StrCat(place.parent, "/keys.downloaded");
+}
+
 // Removes a directory that contains only files. Succeeds if it does not exist.
 absl::Status RemoveFlat(env::FileSystem& fs, const std::string& path) {
   const absl::StatusOr<bool> exists = fs.Exists(path);
@@ -63,6 +67,21 @@ absl::Status StoreDir::Adopt(env::FileSystem& fs) const {
   if (status.ok()) status = fs.SyncDirectory(parent);
   if (status.ok()) status = RemoveFlat(fs, ReplacedPath(*this));
   return status.ok() ? RemoveFlat(fs, DamagedPath(*this)) : status;
+}
+
+// The marker is empty, so it needs no sync of its own.
+absl::Status StoreDir::SetUnconfirmed(env::FileSystem& fs,
+                                      bool unconfirmed) const {
+  const std::string path = UnconfirmedPath(*this);
+  const absl::Status status =
+      unconfirmed ? fs.Open(path, env::OpenMode::kCreateTruncate).status()
+                  : fs.Remove(path);
+  if (!unconfirmed && absl::IsNotFound(status)) return absl::OkStatus();
+  return status.ok() ? fs.SyncDirectory(parent) : status;
+}
+
+absl::StatusOr<bool> StoreDir::IsUnconfirmed(env::FileSystem& fs) const {
+  return fs.Exists(UnconfirmedPath(*this));
 }
 
 absl::Status StoreDir::SetAside(env::FileSystem& fs, bool diverged) const {

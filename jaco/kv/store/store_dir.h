@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "jaco/env/file_system.h"
 
 namespace jaco::kv {
@@ -38,6 +39,10 @@ struct StoreDir {
   // crash, either the old or the new store is in place. Also deletes
   // kCorruptStoreDirectory.
   absl::Status Adopt(env::FileSystem& fs) const;
+  // Durably records whether the store is a download from another server that
+  // the other members have not confirmed yet. The store may be open.
+  absl::Status SetUnconfirmed(env::FileSystem& fs, bool unconfirmed) const;
+  absl::StatusOr<bool> IsUnconfirmed(env::FileSystem& fs) const;
   // Durably moves the store to kDivergedStoreDirectory if `diverged` is true,
   // and otherwise to kCorruptStoreDirectory. Replaces that directory.
   absl::Status SetAside(env::FileSystem& fs, bool diverged) const;

@@ -165,7 +165,7 @@ void DigestExchange::Serve(const DigestCall& call, ProposeDone done) {
         SetDigest(digests.state, reply.mutable_state());
         SetDigest(digests.keys, reply.mutable_keys());
         reply.set_keys_verified(within > Duration() && keys_verified_(within));
-        reply.set_keys_copied(has_copied_keys());
+        reply.set_keys_copied(keys_->is_unconfirmed_download());
         Applied applied;
         applied.result.reply = reply.SerializeAsString();
         done(std::move(applied));

@@ -6,7 +6,6 @@
 #define JACO_OPS_INTEGRITY_DIGEST_EXCHANGE_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -64,11 +63,6 @@ class DigestExchange {
   // MemberDigests::keys_verified. Requires CanCollect().
   void Collect(Duration verified_within,
                absl::AnyInvocable<void(const DigestRound&)> done);
-  bool has_copied_keys() const {
-    return keys_->downloads() != confirmed_downloads_;
-  }
-  // Makes the present keys count as an independent copy again.
-  void ConfirmKeys() { confirmed_downloads_ = keys_->downloads(); }
 
  private:
   using Sampled = absl::AnyInvocable<void(MemberDigests)>;
@@ -85,7 +79,6 @@ class DigestExchange {
   Node* const node_;
   ReplicatedKv* const keys_;
   KeysVerified keys_verified_;
-  uint64_t confirmed_downloads_ = 0;
   DigestHistory state_digests_;
   // The index at which the cluster state was last loaded. `state_digests_` is
   // cleared when this index changes.

@@ -232,7 +232,7 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
       const auto agrees = [&](const auto& member) {
         return member.second.keys == round.own.keys;
       };
-      if (std::ranges::all_of(round.panel, agrees)) exchange_.ConfirmKeys();
+      if (std::ranges::all_of(round.panel, agrees)) keys_->ConfirmDownload();
     }
     // Do not rebuild while the alarm is raised. The member that broke the tie
     // may just have copied its keys from one side, so the new majority may be

@@ -65,7 +65,7 @@ class IntegrityMonitor final : public Service {
   const CheckState& keys_digest() const { return keys_digest_; }
   const CheckState& state_digest() const { return state_digest_; }
   // See MemberDigests::keys_copied.
-  bool has_copied_keys() const { return exchange_.has_copied_keys(); }
+  bool has_copied_keys() const { return keys_->is_unconfirmed_download(); }
 
   // Returns a sentence for each finding that has not been repaired yet. This
   // method and the next three are defined in integrity_report.cc.

@@ -224,6 +224,7 @@ void LocalStore::OnOpened(const ApplyBatch& batch) {
   if (lifecycle_.TakeDiskWasFull()) flushes_.FlushNow();
   if (batch.applied >= cursor_.last_command()) cannot_flush_ = false;
   history_sent_ = false;
+  unconfirmed_ = batch.unconfirmed;
   dirty_ = true;
   cursor_.Seek(batch.applied);
   durable_ = std::min(durable_, batch.durable);
@@ -348,6 +349,18 @@ void LocalStore::InstallSnapshot(raft::LogIndex applied) {
   MaybeScheduleBatch();
 }
 
+// The lane runs this before the installation of any later snapshot. If it
+// fails, the download only has to be confirmed again after a restart.
+void LocalStore::ConfirmDownload() {
+  if (!std::exchange(unconfirmed_, false)) return;
+  env_.disk->Submit(
+      env::Lane::kKeys,
+      [dir = dir_](env::FileSystem& fs) {
+        return dir.SetUnconfirmed(fs, false);
+      },
+      [](const absl::Status&) {});
+}
+
 bool LocalStore::IsOnlyCopy() const {
   // The entries that a corrupt log has lost may have added members.
   if (node_->raft()->repairing()) return false;
@@ -386,7 +399,7 @@ void LocalStore::Leave(bool keep, absl::AnyInvocable<void()> closed) {
   watches_.Reset();
   cursor_.Reset();
   batch_running_ = dirty_ = following_ = false;
-  has_partial_revision_ = cannot_flush_ = false;
+  has_partial_revision_ = cannot_flush_ = unconfirmed_ = false;
   durable_ = {};
   revision_ = kv::kFirstRevision;
   const bool was_used = lifecycle_.is_used();
@@ -415,8 +428,9 @@ void LocalStore::Close(bool keep, std::shared_ptr<KvApplier> applier,
               applier = nullptr;
               absl::Status status = dir.Settle(fs);
               if (!status.ok()) return status;
-              return keep ? dir.MoveRows(fs, dir.parent + "/former")
-                          : dir.ClearRows(fs);
+              status = keep ? dir.MoveRows(fs, dir.parent + "/former")
+                            : dir.ClearRows(fs);
+              return status.ok() ? dir.SetUnconfirmed(fs, false) : status;
             },
             [closed = std::move(closed)](const absl::Status&) mutable {
               closed();

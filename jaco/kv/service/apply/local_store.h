@@ -78,6 +78,10 @@ class LocalStore {
   // Replaces the store with the snapshot in StoreDir::received(), which
   // includes index `applied`, unless the store has caught up in the meantime.
   void InstallSnapshot(raft::LogIndex applied);
+  // Returns true from the installation of a snapshot until ConfirmDownload,
+  // also after a restart.
+  bool is_unconfirmed_download() const { return unconfirmed_; }
+  void ConfirmDownload();
   // Marks the store as corrupt, so that the next batch starts rebuilding it
   // from the log or from another server. If neither is possible, leaves the
   // store in place for an operator, stops the server and returns false. See
@@ -168,6 +172,7 @@ class LocalStore {
   Instant last_import_step_;
   bool has_partial_revision_ = false;
   bool cannot_flush_ = false;
+  bool unconfirmed_ = false;
   bool lacks_disk_ = false;
   bool waits_for_memory_ = false;
   int64_t unsent_bytes_ = 0;

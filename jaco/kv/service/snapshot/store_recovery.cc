@@ -79,7 +79,6 @@ KvSnapshotReceiver::Hooks StoreRecovery::ReceiverHooks() {
       .received =
           [this](raft::LogIndex applied) {
             handovers_ = 0;
-            ++downloads_;
             store_->InstallSnapshot(applied);
           },
       .fail = [this](const absl::Status& s) { node_->replica()->Fail(s); },

@@ -6,7 +6,6 @@
 #define JACO_KV_SERVICE_SNAPSHOT_STORE_RECOVERY_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -39,8 +38,6 @@ class StoreRecovery {
   void OnOpened();
   // Stops any recovery, because the server leaves its cluster.
   void Reset();
-  // Returns the number of snapshots received since this server started.
-  uint64_t downloads() const { return downloads_; }
 
  private:
   KvSnapshotReceiver::Hooks ReceiverHooks();
@@ -63,7 +60,6 @@ class StoreRecovery {
   // The number of failed fetches. A leader uses it to rotate through the
   // members that it asks for a snapshot.
   size_t failed_fetches_ = 0;
-  uint64_t downloads_ = 0;
   int handovers_ = 0;  // Attempts since the store last received a snapshot.
   env::TimerId transfer_timer_ = 0;
 };

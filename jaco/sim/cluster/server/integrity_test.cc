@@ -454,6 +454,23 @@ TEST_F(IntegrityTest, ACopyFromBeforeTheAlarmDoesNotOutvoteTheRightKeys) {
   EXPECT_THAT(Monitor(1).Findings(), Contains(HasSubstr("(downloaded)")));
 }
 
+TEST_F(IntegrityTest, ACopyDoesNotOutvoteTheRightKeysAfterARestart) {
+  FoundAndFill(3);
+  Diverge(2);
+  LoseKeys(3);
+  MakeLeader(2);
+  Start(3);
+  Run(Milliseconds(500));
+  ASSERT_TRUE(All(3).contains("extra2"));
+  ASSERT_EQ(Alarms(), 0u);
+  PowerLoss(3);
+  Start(3);
+  Run(Seconds(30));
+  EXPECT_EQ(All(1), expected_);
+  EXPECT_EQ(Alarms(), 1u);
+  EXPECT_THAT(Monitor(1).Findings(), Contains(HasSubstr("(downloaded)")));
+}
+
 TEST_F(IntegrityTest, AnAlarmRemainsWhileAMemberServesOtherKeys) {
   ASSERT_NO_FATAL_FAILURE(CopyWrongKeysFrom2To3());
   MakeLeader(1);
@@ -513,6 +530,18 @@ TEST_F(IntegrityTest, ADownloadCountsOnceAllMembersHaveAgreedWithIt) {
   Run(Seconds(10));
   Diverge(2);
   Run(Seconds(10));
+  ExpectRepaired(/*victim=*/2);
+}
+
+TEST_F(IntegrityTest, AConfirmedDownloadStillCountsAfterARestart) {
+  FoundAndFill(3);
+  LoseKeys(3);
+  Start(3);
+  Run(Seconds(10));
+  PowerLoss(3);
+  Diverge(2);
+  Start(3);
+  Run(Seconds(15));
   ExpectRepaired(/*victim=*/2);
 }
 
