@@ -145,7 +145,7 @@ class VolumeCopiesTest(VolumeCopyCase):
 
   def check_backup(self, node):
     change = self.fill()
-    self.add_repository(f'node:{node.name}')
+    self.add_quick_repository(node)
     idle = self.outcome(self.operate('backup', 'rows'))
     self.assertEqual((idle['Error'], idle['Warning'], idle['Pause']),
                      ('', '', 0))
@@ -184,9 +184,8 @@ class VolumeCopiesTest(VolumeCopyCase):
         task('echo $$ >local/pid; exec sleep 600'))
     self.assert_consistent(self.await_standby(second),
                            self.path('wal', 'standby'))
-    repository = self.files / 'repository'
-    repository.mkdir()
-    self.add_repository(repository, '--keep-last=1')
+    repository = self.add_quick_repository(self.files / 'repository',
+                                           '--keep-last=1')
 
     backup, _ = self.stall_backup(first)
     self.await_writes()
@@ -285,7 +284,7 @@ class VolumeCopiesTest(VolumeCopyCase):
                             self.container('t', 'sleep 600', MOUNTS))
     disk = Path(second.data + '-volumes')
     self.mount(disk, '-t', 'tmpfs', '-o', 'size=16m', 'none')
-    self.add_repository(f'node:{second.name}')
+    self.add_quick_repository(second)
     locks = 'repositories/main/locks/' + '?' * 64
     backup = self.operate('backup', 'rows')
     wait('the lock', lambda: list(disk.glob(locks)), pause=0.001)
@@ -301,8 +300,7 @@ class VolumeCopiesTest(VolumeCopyCase):
     wait('the note', Path(self.node.agent_dir, 'volumes-mount').exists)
     run('umount', disk)
     self.assertIn('is not mounted', self.add_repository('node:node-1', code=1))
-    repository.mkdir()
-    self.add_repository(repository)
+    self.add_quick_repository(repository)
 
   def test_a_new_volume_waits_for_the_disk(self):
     self.begin()
@@ -322,7 +320,7 @@ class VolumeCopiesTest(VolumeCopyCase):
   def test_an_sqlite_file_without_its_directory(self):
     _, second = self.submit(self.begin(2),
                             self.container('t', 'sleep 600', MOUNTS))
-    self.add_repository(f'node:{second.name}')
+    self.add_quick_repository(second)
     # This is how a bind mount of one file is stored.
     (self.path() / '.jaco-project').mkdir()
     database = self.enterContext(contextlib.closing(
@@ -345,7 +343,7 @@ class VolumeCopiesTest(VolumeCopyCase):
   def test_an_sqlite_file_of_a_directory(self):
     _, second = self.submit(self.begin(2),
                             self.container('t', 'sleep 600', MOUNTS))
-    self.add_repository(f'node:{second.name}')
+    self.add_quick_repository(second)
     file, move = self.path() / 'db', ('move', 'rows', '--node', second.name)
 
     def execute(script):
@@ -408,9 +406,8 @@ class VolumeCopiesTest(VolumeCopyCase):
     self.addCleanup(run, 'umount', '-l', disk)
     self.submit(self.begin(agent_volume_dir=str(disk)), self.container(
         't', 'truncate -s 33M /wal/log /rows/log; ' + WRITER, MOUNTS))
-    self.add_repository('node:node-1')
+    repository = self.add_quick_repository(self.node)
     self.volume('backup', 'rows')
-    repository = disk / 'repositories/main'
     self.assertIn('/clone/', self.restic(repository, 'snapshots'))
     self.assert_backup_is_consistent(repository)
     self.check_purge_of_protected_files(disk)
@@ -430,7 +427,7 @@ class VolumeCopiesTest(VolumeCopyCase):
     hook = ('action "pre-backup" {\ncommand = "sh"\n'
             'args = ["-c", "touch /rows/dump"]\n}')
     self.begin()
-    self.add_repository('node:node-1')
+    self.add_quick_repository(self.node)
     self.run_job(job('db', self.container('db', 'sleep 600', MOUNTS, hook) +
                      self.container('first', 'until [ -e /wal/go ]; do '
                                     'usleep 50000; done', MOUNTS,
@@ -450,7 +447,7 @@ class VolumeCopiesTest(VolumeCopyCase):
         f'args = ["-c", "echo {name} >>/rows/hooks"]\n}}\n'
         for name in ('pre', 'post'))
     self.submit(self.begin(), self.container('db', 'sleep 600', MOUNTS, hooks))
-    self.add_repository('node:node-1')
+    self.add_quick_repository(self.node)
     log = self.path() / 'hooks'
     backup = self.operate('backup', 'rows')
     agent = agent_in(self.node.agent_dir)

@@ -13,6 +13,7 @@ from harness.commands import run, succeeds
 from harness.containers import ContainersTest
 from harness.jobs import QUICK, job
 from harness.probe import require_programs
+from harness.restic import make_repository
 from harness.wait import wait
 
 MOUNTS = ''.join(
@@ -84,6 +85,16 @@ class VolumeCopyCase(ContainersTest):
     return self.volume('repository', 'add', 'main', str(location), '--every=0',
                        f'--passphrase-file={self.key}', *flags, code=code)
 
+  def add_quick_repository(self, place: Path | Server, *flags: str) -> Path:
+    """Adds an empty repository that exists already and has a cheap key."""
+    location = f'node:{place.name}' if isinstance(place, Server) else place
+    if isinstance(place, Server):
+      volumes = place.settings.get('agent_volume_dir', place.data + '-volumes')
+      place = Path(volumes, 'repositories/main')
+    make_repository(place, self.key.read_text().strip())
+    self.add_repository(location, *flags)
+    return place
+
   def restic(self, repository: Path, *arguments: Path | str) -> str:
     return run('restic', '--no-cache', '--no-lock', '-r', repository, '-p',
                self.key, *arguments)
@@ -95,8 +106,6 @@ class VolumeCopyCase(ContainersTest):
 
   def begin_with_repository(self) -> Path:
     self.submit(self.begin(), self.container('t', 'sleep 600', MOUNTS))
-    repository = self.files / 'repository'
-    repository.mkdir()
-    self.add_repository(repository)
+    repository = self.add_quick_repository(self.files / 'repository')
     (self.path() / 'text').write_text('kept')
     return repository
