@@ -80,6 +80,7 @@ struct ComposedJob {
   // The reasons why the project's own proxy keeps routes from being served, by
   // domain.
   std::map<std::string, std::string> withheld_domains;
+  std::set<std::string> label_domains;  // Those that labels have routes for.
   // The path and text of the overlay, if any, and of each compose file.
   std::vector<std::pair<std::string, std::string>> sources;
 };

@@ -23,7 +23,7 @@ def _openssl(data: bytes, *arguments: str) -> bytes:
 
 
 def _encrypt(key: bytes, value: object) -> bytes:
-  """Returns JSON under AES-256-CTR and Poly1305-AES, whose keys are in `key`."""
+  """Returns the JSON of `value` under AES-256-CTR and Poly1305-AES."""
   nonce = os.urandom(16)
   text = _openssl(json.dumps(value).encode(), 'enc', '-aes-256-ctr', '-K',
                   key[:32].hex(), '-iv', nonce.hex())

@@ -146,8 +146,13 @@ class ComposeMeshTest(ContainersTest):
     proxy = 'image: nginx-proxy, profiles: [old]'
     self.assertIn('is not served', apply(proxy))
     self.assertFalse(is_served())
-    apply('image: "${REGISTRY}/busybox:1", scale: 0')
+    other = 'image: "${REGISTRY}/busybox:1", scale: 0'
+    opening = 'opens a.test to everyone'
+    guarded = 'NETWORK_ACCESS=internal, VIRTUAL_HOST'
+    self.assertNotIn(opening, apply(other, guarded))
     self.assertTrue(is_served())
+    self.assertIn(opening, apply(other))
+    self.assertNotIn(opening, apply(other))
     self.assertIn('would stop serving a.test', apply(proxy, code=1))
     self.assertTrue(is_served())
     self.jaco('job', 'stop', 'shop')

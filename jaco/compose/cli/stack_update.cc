@@ -5,8 +5,10 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/binds/deploy.h"
@@ -79,13 +81,19 @@ int PrintPlanOfStack(jobs::cli::JobClient& client, const jobs::Job& job,
       jobs::cli::WhyUnplaced(unplaced, wanted, *hosts)));
 }
 
-// Returns the domain and path of each route.
+// Returns the domain and path of each route, or of each that lets everyone
+// through to a service.
 std::set<std::pair<std::string, std::string>> RoutedPathsOf(
-    const cmd::Json& job) {
+    const cmd::Json& job, bool only_open = false) {
   std::set<std::pair<std::string, std::string>> paths;
   for (const cmd::Json& group : job["TaskGroups"].Items()) {
-    for (const cmd::Json& route : group["Routes"].Items())
-      paths.emplace(route["Domain"].Text(), route["Path"].Text());
+    for (const cmd::Json& route : group["Routes"].Items()) {
+      const bool is_open = route["BasicAuth"].IsNull() &&
+                           route["Allow"].IsNull() &&
+                           route["Redirect"].IsNull();
+      if (is_open || !only_open)
+        paths.emplace(route["Domain"].Text(), route["Path"].Text());
+    }
   }
   return paths;
 }
@@ -106,6 +114,24 @@ std::string DescribeWithheldRoute(const ComposedJob& composed,
                         "it, set traefik.enable=false or remove VIRTUAL_HOST");
   }
   return "";
+}
+
+// Returns a warning if labels open a path that the stack has not had open.
+std::vector<std::string> DescribeOpenedRoutes(const ComposedJob& composed,
+                                              const cmd::Json& was,
+                                              const cmd::Json& wanted) {
+  const auto known = RoutedPathsOf(was, /*only_open=*/true);
+  std::set<std::string> opened;
+  for (const auto& route : RoutedPathsOf(wanted, /*only_open=*/true)) {
+    if (composed.label_domains.contains(route.first) && !known.contains(route))
+      opened.insert(route.first + route.second);
+  }
+  if (opened.empty()) return {};
+  return {absl::StrCat(
+      "this update opens ", absl::StrJoin(opened, ", "),
+      " to everyone who can reach the ingress, as labels or VIRTUAL_HOST ask; "
+      "if a former proxy kept clients out, declare the route and its guards "
+      "in jaco.yaml")};
 }
 
 }  // namespace
@@ -184,6 +210,7 @@ bool StackUpdate::CompareWithDeployed() {
       DescribeWithheldRoute(composed(), deployed(), wanted);
   if (!loss.empty()) return Fail(ErrorCode::kConflict, loss);
   TellWarnings(client_, DescribeRemovals(deployed(), wanted));
+  TellWarnings(client_, DescribeOpenedRoutes(composed(), deployed(), wanted));
   return true;
 }
 

@@ -131,6 +131,7 @@ class LabelRoutes {
   void Serve(const jobs::ChosenRoute& one) {
     IngressRoute& route = *groups_.at(one.router->target)->add_routes() =
         one.route;
+    composed_.label_domains.insert(route.domain());
     if (route.tls() != IngressRoute::TLS_ACME) return;
     if (stack_.overlay().acme) {
       route.set_acme_email(stack_.overlay().acme_email);

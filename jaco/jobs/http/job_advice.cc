@@ -69,9 +69,14 @@ void ApplyTags(const JobTables& tables, Job& job,
   Job routed = job;
   std::vector<std::string> found = AddTagRoutes(routed);
   std::set<std::string> domains;
+  std::set<std::string> open_paths;
   for (const Group& group : routed.groups()) {
     for (const IngressRoute& route : group.routes()) {
-      if (route.from_tags()) domains.insert(route.domain());
+      if (!route.from_tags()) continue;
+      domains.insert(route.domain());
+      if (route.users().empty() && route.allowed().empty() &&
+          route.redirect().empty())
+        open_paths.insert(route.domain() + route.path());
     }
   }
   if ((found.empty() && domains.empty()) || ListensOn(job, 80) ||
@@ -83,11 +88,17 @@ void ApplyTags(const JobTables& tables, Job& job,
   const std::string why =
       errors.empty() ? std::string(CheckPublished(tables, routed).message())
                      : DescribeProblems(errors);
-  if (why.empty()) job = std::move(routed);
+  if (!why.empty())
+    return warnings.push_back("the services' tags create no routes: " + why);
+  job = std::move(routed);
   warnings.push_back(
-      why.empty() ? "the ingress serves these domains of the services' tags: " +
-                        absl::StrJoin(domains, ", ")
-                  : "the services' tags create no routes: " + why);
+      "the ingress serves these domains of the services' tags: " +
+      absl::StrJoin(domains, ", "));
+  if (open_paths.empty()) return;
+  absl::StrAppend(&warnings.back(), "; that opens ",
+                  absl::StrJoin(open_paths, ", "),
+                  " to everyone who can reach it, even if a former proxy kept "
+                  "clients out");
 }
 
 void AddJobWarnings(const JobTables& tables, const Job& job,
