@@ -22,6 +22,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/env/file_system.h"
 #include "jaco/storage/append_mark.h"
+#include "jaco/storage/block_checksums.h"
 #include "jaco/storage/rocksdb_status.h"
 #include "jaco/storage/rocksdb_table_check.h"
 
@@ -46,6 +47,11 @@ absl::string_view WithoutSlash(absl::string_view path) {
 
 bool IsOfKind(absl::string_view path, absl::string_view kind) {
   return absl::StartsWith(path.substr(path.rfind('/') + 1), kind);
+}
+
+// The key store gives a table file the second suffix until it is ingested.
+bool IsTablePath(absl::string_view path) {
+  return absl::EndsWith(path, ".sst") || absl::EndsWith(path, ".new");
 }
 
 constexpr absl::string_view kManifest = "MANIFEST-";
@@ -82,8 +88,12 @@ class RandomAccessFile final : public rocksdb::FSRandomAccessFile {
  public:
   // `size_min` is the size that the file is known to have had.
   RandomAccessFile(absl::StatusOr<std::unique_ptr<env::File>> file,
-                   std::string path, uint64_t size_min)
-      : file_(std::move(file)), path_(std::move(path)), size_min_(size_min) {}
+                   std::string path, uint64_t size_min,
+                   BlockChecksums checksums)
+      : file_(std::move(file)),
+        path_(std::move(path)),
+        size_min_(size_min),
+        checksums_(std::move(checksums)) {}
 
   IOStatus Read(uint64_t offset, size_t size, const IOOptions&, Slice* result,
                 char* scratch, IODebugContext*) const override {
@@ -94,6 +104,7 @@ class RandomAccessFile final : public rocksdb::FSRandomAccessFile {
     if (got.ok() && *got < size && offset + *got < size_min_) {
       return IOStatus::Corruption(path_, "truncated since it was opened");
     }
+    checksums_.InvalidateMismatches(offset, {scratch, got.value_or(0)});
     *result = Slice(scratch, got.value_or(0));
     return ToRocksDb(got.status());
   }
@@ -102,6 +113,7 @@ class RandomAccessFile final : public rocksdb::FSRandomAccessFile {
   absl::StatusOr<std::unique_ptr<env::File>> file_;
   const std::string path_;
   const uint64_t size_min_;
+  const BlockChecksums checksums_;
 };
 
 class WritableFile : public rocksdb::FSWritableFile {
@@ -225,18 +237,21 @@ class FileSystem final : public rocksdb::FileSystem {
     result->reset();
     if (absl::IsNotFound(file.status())) return ToRocksDb(file.status());
     absl::StatusOr<uint64_t> size = uint64_t{0};
-    if (file.ok() && absl::EndsWith(path, ".sst")) {
+    BlockChecksums checksums;
+    if (file.ok() && IsTablePath(path)) {
       size = (*file)->Size();
-      const absl::StatusOr<bool> valid =
-          size.ok() ? HasValidTableEnd(**file, *size) : size.status();
-      if (!valid.ok()) {
-        file = valid.status();
-      } else if (!*valid) {
+      const absl::StatusOr<std::string> properties =
+          size.ok() ? ReadPropertiesBlock(**file, *size) : size.status();
+      if (!properties.ok()) {
+        file = properties.status();
+      } else if (properties->empty()) {
         return IOStatus::Corruption(path, "invalid footer or properties block");
+      } else {
+        checksums = BlockChecksums(*properties);
       }
     }
-    *result = std::make_unique<RandomAccessFile>(std::move(file), path,
-                                                 size.value_or(0));
+    *result = std::make_unique<RandomAccessFile>(
+        std::move(file), path, size.value_or(0), std::move(checksums));
     return IOStatus::OK();
   }
   IOStatus NewWritableFile(const std::string& path, const FileOptions&,

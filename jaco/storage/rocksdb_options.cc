@@ -9,6 +9,8 @@
 #include <cstddef>
 #include <memory>
 
+#include "jaco/storage/block_checksums.h"
+
 namespace jaco::storage {
 namespace {
 
@@ -77,6 +79,7 @@ rocksdb::Options RepeatableOptions(rocksdb::Env* env) {
   options.level_compaction_dynamic_level_bytes = false;
   options.write_dbid_to_manifest = false;
   StayOnOneThread(options);
+  RecordChecksums(options);
   return options;
 }
 

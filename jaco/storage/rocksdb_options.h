@@ -18,8 +18,9 @@
 
 namespace jaco::storage {
 
-// Returns options that create a missing database, disable compression, and
-// flush only on request. The caller must set `table_factory`.
+// Returns options that create a missing database, disable compression, record
+// checksums (storage/block_checksums.h) and flush only on request. The caller
+// must set `table_factory`.
 rocksdb::Options RepeatableOptions(rocksdb::Env* env);
 
 // Returns table options with a new block cache of `cache_bytes`.

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/endian.h"
 
@@ -33,8 +34,7 @@ uint64_t ReadTableVarint(ByteReader& reader) {
 // range in the file, or is far larger than the metadata of any table.
 absl::StatusOr<std::string> ReadTableMetadata(env::File& file, uint64_t begin,
                                               uint64_t end) {
-  constexpr uint64_t kMetadataBytesMax = 1 << 20;
-  if (begin > end || end - begin > kMetadataBytesMax) return "";
+  if (begin > end || end - begin > kTableMetadataBytesMax) return "";
   std::string bytes(end - begin, '\0');
   const auto got = file.ReadAt(begin, bytes.size(), bytes.data());
   if (!got.ok()) return got.status();
@@ -58,11 +58,11 @@ bool HasValidBlockChecksum(absl::string_view block, uint8_t type) {
 
 // In format version 5, the file ends with the properties block, the metaindex
 // block and the footer.
-absl::StatusOr<bool> HasValidTableEnd(env::File& file, uint64_t size) {
+absl::StatusOr<std::string> ReadPropertiesBlock(env::File& file,
+                                                uint64_t size) {
   constexpr size_t kFooterBytes = 53;
-  constexpr size_t kBlockTrailerBytes = 5;
   constexpr absl::string_view kPropertiesKey = "rocksdb.properties";
-  if (size < kFooterBytes) return false;
+  if (size < kFooterBytes) return "";
   const uint64_t blocks_end = size - kFooterBytes;
   const auto footer = ReadTableMetadata(file, blocks_end, size);
   if (!footer.ok()) return footer.status();
@@ -75,19 +75,38 @@ absl::StatusOr<bool> HasValidTableEnd(env::File& file, uint64_t size) {
   if (std::max({metaindex, metaindex_bytes, index, index_bytes}) >= size ||
       metaindex + metaindex_bytes + kBlockTrailerBytes != blocks_end ||
       index + index_bytes >= metaindex) {
-    return false;
+    return "";
   }
   // In the metaindex, the offset of a block follows its full name.
   const auto blocks = ReadTableMetadata(file, metaindex, blocks_end);
   if (!blocks.ok()) return blocks.status();
   const size_t key = absl::string_view(*blocks).find(kPropertiesKey);
-  if (key == absl::string_view::npos) return false;
+  if (key == absl::string_view::npos) return "";
   ByteReader handle(
       absl::string_view(*blocks).substr(key + kPropertiesKey.size()));
-  const auto properties =
-      ReadTableMetadata(file, ReadTableVarint(handle), metaindex);
-  if (!properties.ok()) return properties.status();
-  return HasValidBlockChecksum(*properties, checksum_type);
+  auto properties = ReadTableMetadata(file, ReadTableVarint(handle), metaindex);
+  if (properties.ok() && !HasValidBlockChecksum(*properties, checksum_type))
+    return "";
+  return properties;
+}
+
+// The properties are sorted by name. Each omits the prefix that its name shares
+// with the previous one.
+absl::string_view FindTableProperty(absl::string_view block,
+                                    absl::string_view name) {
+  ByteReader reader(block);
+  std::string key;
+  absl::string_view value;
+  while (reader.ok() && key < name) {
+    const uint64_t shared_bytes = ReadTableVarint(reader);
+    const uint64_t own_bytes = ReadTableVarint(reader);
+    const uint64_t value_bytes = ReadTableVarint(reader);
+    if (shared_bytes > key.size()) return "";
+    key.resize(shared_bytes);
+    absl::StrAppend(&key, reader.ReadBytes(own_bytes));
+    value = reader.ReadBytes(value_bytes);
+  }
+  return key == name ? value : "";
 }
 
 }  // namespace jaco::storage

@@ -7,6 +7,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -22,6 +23,7 @@
 #include "jaco/sim/env/sim_file_system.h"
 #include "jaco/storage/applied_row.h"
 #include "jaco/storage/damage.h"
+#include "jaco/storage/file_scrub.h"
 #include "jaco/storage/rocksdb_env.h"
 #include "jaco/storage/rocksdb_options.h"
 #include "jaco/storage/state_store.h"
@@ -111,6 +113,19 @@ class StateStoreDamageTest : public ::testing::Test {
   std::vector<Row> rows_;
   LogIndex applied_;
 };
+
+TEST_F(StateStoreDamageTest, ABlockThatWasWrittenOverAnotherIsCorruption) {
+  Fill(/*flushes=*/1, /*value_bytes=*/5000);
+  const std::string path = ListPaths(fs_, kDirectory, ".sst").value().at(0);
+  const std::string intact(fs_.Contents(path));
+  // Each row has a block, in which three bytes precede the key.
+  const size_t from = intact.find("r1002") - 3;
+  const size_t size = intact.find("r1003") - 3 - from;
+  const auto file = fs_.Open(path, env::OpenMode::kReadWrite).value();
+  ASSERT_TRUE(file->WriteAt(from + 3 * size, intact.substr(from, size)).ok());
+  EXPECT_PRED1(IsDamage, ScrubTableFile(fs_, path));
+  EXPECT_PRED1(IsDamage, Load(fs_));
+}
 
 TEST_F(StateStoreDamageTest, AFlippedBitInAnyBlockIsCorruption) {
   // The index, the properties and the footer are at the end of a file.

@@ -166,7 +166,7 @@ class FileSink final : public KvSnapshotSink {
     const absl::StatusOr<Header> found = db.ReadHeader();
     if (!found.ok()) return found.status();
     if (*found != header) return db.Damage("it is at another log index");
-    // RocksDB can abort if it iterates over a misplaced block.
+    // These checksums also cover the bytes that belong to no block.
     for (const storage::TableFile& table : db.TableFiles()) {
       if (table.checksum.empty()) continue;
       if (absl::Status s = storage::ScrubTableFile(fs_, table); !s.ok())

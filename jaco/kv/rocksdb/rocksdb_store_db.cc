@@ -81,7 +81,6 @@ rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads,
   rocksdb::Options options = storage::RepeatableOptions(env);
   options.create_missing_column_families = true;
   options.atomic_flush = true;
-  options.file_checksum_gen_factory = storage::NewTableChecksums();
   options.max_open_files = kOpenFilesMax;
   options.level_compaction_dynamic_level_bytes = true;
   options.target_file_size_base = sizes.file_bytes;

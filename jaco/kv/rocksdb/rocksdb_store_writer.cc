@@ -104,6 +104,7 @@ class TableWriter final : public SortedRowWriter {
   absl::Status Commit() override;
 
  private:
+  // The file system adapter recognizes a table file by this suffix.
   static constexpr char kSuffix[] = ".new";
 
   // Returns the file for `key`, creating it if needed, or nullptr after an
