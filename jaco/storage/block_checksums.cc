@@ -140,9 +140,10 @@ void BlockChecksums::InvalidateMismatches(uint64_t offset,
       if (at < offset || at >= end) continue;
       char& byte = bytes[at - offset];
       const char listed = entry->checksum[i];
+      if (byte == listed) continue;
       // The new value differs from both. The byte that was read would pass with
       // a misplaced block, and the listed one would hide a corrupt checksum.
-      if (byte != listed) byte ^= (byte ^ listed) == 1 ? 2 : 1;
+      byte = static_cast<char>(byte ^ ((byte ^ listed) == 1 ? 2 : 1));
     }
   }
 }
