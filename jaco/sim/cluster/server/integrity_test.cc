@@ -89,7 +89,7 @@ class IntegrityTest : public KeysTest {
     }
   }
   // Writes the first block of a table file over the second. Returns false
-  // unless all blocks of some file are still intact afterwards.
+  // unless the two have the same size in some file.
   bool MisplaceBlock(NodeNumber node) {
     sim::SimFileSystem& files = *files_[node];
     const auto paths = *storage::ListPaths(files, kKeysPath, ".sst");
@@ -102,9 +102,9 @@ class IntegrityTest : public KeysTest {
       const size_t second = intact.find(value, first + value.size());
       if (first > 100 || second == std::string::npos) continue;
       const size_t size = second - first;
+      if (intact.find(value, second + value.size()) != second + size) continue;
       JACO_CHECK(file->WriteAt(size, intact.substr(0, size)).ok());
-      if (storage::ScrubTableFile(files, path).ok()) return true;
-      JACO_CHECK(file->WriteAt(0, intact).ok());
+      return true;
     }
     return false;
   }
