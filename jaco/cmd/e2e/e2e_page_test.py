@@ -7,6 +7,7 @@ Screenshots are written to $TEST_UNDECLARED_OUTPUTS_DIR.
 """
 
 import pathlib
+import tempfile
 import urllib.parse
 
 from selenium.webdriver.common.keys import Keys
@@ -124,6 +125,27 @@ class PageTest(BrowserTest):
   def test_a_restart_stops_if_a_service_completes(self):
     self.restart_until_exit(0, 'may_complete = true')
     self.expect_a_stopped_restart()
+
+  def test_a_restart_stops_if_an_earlier_replica_crashes(self):
+    self.begin()
+    marks = self.enterContext(tempfile.TemporaryDirectory())
+    pathlib.Path(marks).chmod(0o777)
+    # The first replica to restart crashes once the second one has restarted.
+    script = (f'if [ -e local/ran ]; then mkdir {marks}/first || '
+              f'{{ touch {marks}/second; exec sleep 600; }}; '
+              f'until [ -e {marks}/second ]; do sleep 0.1; done; exit 1; '
+              'fi; touch local/ran; exec sleep 600')
+    self.run_job(job('web', (
+        'count = 3\nupdate {\nmax_parallel = 3\nmin_healthy_time = "2s"\n}\n'
+        'restart {\nattempts = 0\nmode = "fail"\n}\n' + task(script))),
+                 '--detach')
+    self.open(self.node, self.operator, 'jobs/web@default')
+    self.see('3 of 3', within='dl')
+    self.click('Restart', 'main')
+    self.click('Restart', 'dialog')
+    self.see('no further replica was restarted', within='dialog')
+    self.assertEqual(sorted(one['TaskStates']['t']['Restarts']
+                            for one in self.running('web')), [0, 1])
 
   def test_actions(self):
     self.begin()

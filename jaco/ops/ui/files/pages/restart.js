@@ -24,51 +24,89 @@ const EFFECTS = {
       'and sticky disks.',
 };
 
+/** @param {string} name */
+function notHealthy(name) {
+  return new Error(
+      `${name} has not stayed healthy after its restart, ` +
+      'so no further replica was restarted.');
+}
+
+/**
+ * Returns the first of `watched` that is failing, or undefined. Throws if one
+ * of them will not run again.
+ * @param {any} job
+ * @param {any[]} watched Allocations that were healthy before their restart.
+ * @param {any} report The job's health.
+ */
+async function findFailing(job, watched, report) {
+  const suspects =
+      watched.filter(({ID}) => replicaOf(report, ID)?.health !== 'healthy');
+  if (suspects.length === 0) return undefined;
+  /** @type {any[]} */
+  const all =
+      await get(jobApi(job, '/allocations'), {namespace: job.Namespace});
+  for (const {ID, Name} of suspects) {
+    const now = all.find((one) => one.ID === ID);
+    const hasQuit = now?.ClientStatus === 'complete' &&
+        now.DesiredStatus === 'run' && !job.Type.endsWith('batch');
+    if (hasQuit || now?.ClientStatus === 'failed') throw notHealthy(Name);
+  }
+  return suspects.find(({ID}) => replicaOf(report, ID)?.health === 'failing');
+}
+
 /**
  * Restarts an allocation and, if it was healthy, waits until it has been
- * healthy again for its group's min_healthy_time.
+ * healthy again for its group's min_healthy_time. The time begins again while
+ * one of `watched` is failing. Returns true if the allocation was healthy and
+ * has been restarted.
  * @param {any} job
  * @param {any} alloc
+ * @param {any[]} watched The earlier allocations for which this returned true.
  * @param {AbortSignal} closed
  */
-async function restartAndWait(job, {ID, Name, TaskGroup}, closed) {
+async function restartAndWait(job, {ID, Name, TaskGroup}, watched, closed) {
   const {Namespace: namespace} = job;
-  const isHealthy = async () =>
-      replicaOf(await readJobHealth(job.ID, namespace), ID)?.health ===
-      'healthy';
+  const readHealth = () => readJobHealth(job.ID, namespace);
+  const isHealthy = (/** @type {any} */ report) =>
+      replicaOf(report, ID)?.health === 'healthy';
   const readAlloc = () => get(`allocation/${ID}`, {namespace});
   const group =
       job.TaskGroups.find((/** @type {any} */ one) => one.Name === TaskGroup);
   const minHealthyMs = (group?.Update?.MinHealthyTime ?? 0) / 1e6;
-  const wasHealthy = await isHealthy();
+  const wasHealthy = isHealthy(await readHealth());
   const before = Object.entries((await readAlloc()).TaskStates)
                      .filter(([, task]) => task.State === 'running');
-  if (before.length === 0 || closed.aborted) return;
+  if (before.length === 0 || closed.aborted) return false;
   await send('PUT', `client/allocation/${ID}/restart`, {}, {namespace});
   const deadline = performance.now() + RESTART_TIMEOUT_MS;
   // A task is healthy between its first crashes, so a start resets the time.
   let healthyStarts = '';
   let healthySince = 0;
-  while (wasHealthy && !closed.aborted) {
+  while ((wasHealthy || watched.length > 0) && !closed.aborted) {
     await sleep(1000);
     const {TaskStates: tasks, ClientStatus} = await readAlloc();
+    const report = await readHealth();
+    const failing = await findFailing(job, watched, report);
     const completed = ClientStatus === 'complete';
-    if (completed && job.Type.endsWith('batch')) return;
+    if (!wasHealthy || (completed && job.Type.endsWith('batch'))) {
+      if (!failing) break;
+      if (performance.now() > deadline) throw notHealthy(failing.Name);
+      continue;
+    }
     const restarted = before.every(
         ([name, {StartedAt}]) => tasks[name].StartedAt !== StartedAt);
-    const starts = restarted && await isHealthy() ?
+    const starts = restarted && isHealthy(report) && !failing ?
         before.map(([name]) => tasks[name].StartedAt).join() :
         '';
     if (!starts || starts !== healthyStarts) healthySince = performance.now();
     healthyStarts = starts;
-    if (starts && performance.now() - healthySince >= minHealthyMs) return;
-    if (completed || healthySince > deadline ||
-        before.some(([name]) => tasks[name].Failed)) {
-      throw new Error(
-          `${Name} has not stayed healthy after its restart, ` +
-          'so no further replica was restarted.');
+    if (starts && performance.now() - healthySince >= minHealthyMs) break;
+    if (completed || before.some(([name]) => tasks[name].Failed)) {
+      throw notHealthy(Name);
     }
+    if (healthySince > deadline) throw notHealthy(failing?.Name ?? Name);
   }
+  return wasHealthy;
 }
 
 /**
@@ -89,10 +127,12 @@ async function restartInPlace(job, group, progress, closed) {
   if (running.length === 0) throw new Error('No replica is running.');
   window.addEventListener(
       'beforeunload', (event) => event.preventDefault(), {signal: closed});
+  /** @type {any[]} */
+  const watched = [];
   for (const [i, alloc] of running.entries()) {
     const text = `Restarting ${alloc.Name} (${i + 1} of ${running.length})…`;
     show(progress, notice('info', plain(text)));
-    await restartAndWait(job, alloc, closed);
+    if (await restartAndWait(job, alloc, watched, closed)) watched.push(alloc);
     if (closed.aborted) return `Cancelled the restart of ${job.ID}.`;
   }
   return `Restarted ${counted(running.length, 'replica')}.`;
