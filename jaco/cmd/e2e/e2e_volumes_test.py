@@ -140,6 +140,8 @@ class VolumesTest(ContainersTest):
       text = self.jaco('node', 'drain', server.name)
       self.assertIn(data, text)
       self.assertNotIn('Drained', text)
+      self.assertIn(f'node {server.name} is drained, but still holds',
+                    self.node.jaco('doctor').stdout)
     self.volume('standby', 'rows', '--off')
     drain = ('node', 'drain', home.name, '--move-volumes')
     self.assertIn('no other node is', self.jaco(*drain, '--dry-run'))

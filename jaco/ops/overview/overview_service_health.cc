@@ -180,6 +180,7 @@ void OverviewService::AddNodeAndIngressProblems(
   const jobs::JobTables& tables = parts_.job_service->tables();
   std::optional<int64_t> restore_ms;  // Finding it parses the audit log.
   for (const auto& [id, host] : tables.hosts()) {
+    AddIfAny(DrainedNodeProblem(tables, host), problems);
     if (jobs::IsReady(host)) continue;
     if (!restore_ms) restore_ms = LastRestoreTime(parts_.node->state().audit());
     AddIfAny(NodeProblem(host, *restore_ms), problems);

@@ -284,8 +284,9 @@ bool MayReadProblem(const Caller& caller, const Problem& problem) {
     return caller.rights == nullptr;
   const bool is_of_node =
       problem.code == "host_down" || problem.code == "drain_stuck" ||
-      problem.code == "mesh_tunnel" || problem.code == "node_network" ||
-      problem.code == "volume_full" || problem.code == "volume_disk";
+      problem.code == "drained_with_data" || problem.code == "mesh_tunnel" ||
+      problem.code == "node_network" || problem.code == "volume_full" ||
+      problem.code == "volume_disk";
   return !is_of_node || May(caller, kReadHosts);
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/http/volumes/drain_plan.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
 
@@ -58,6 +59,23 @@ std::optional<Problem> NodeProblem(const jobs::Host& host,
         "gone";
   }
   return problem;
+}
+
+// This is only a note, because a node is also drained for a reboot.
+std::optional<Problem> DrainedNodeProblem(const jobs::JobTables& tables,
+                                          const jobs::Host& host) {
+  if (!jobs::http::RemainingDataEvent(tables, host)) return std::nullopt;
+  const std::string& name = host.facts().name();
+  return Problem{
+      Problem::Severity::kNote,
+      "drained_with_data",
+      absl::StrCat("node ", name,
+                   " is drained, but still holds volumes or backups, so it "
+                   "must not be wiped"),
+      absl::StrCat("`jaco node drain ", jobs::WordForShell(name),
+                   " --move-volumes --dry-run` shows what can move"),
+      jobs::NodeLink(host.id()),
+      name};
 }
 
 // This is only a note, because the servers cannot tell whether such nodes

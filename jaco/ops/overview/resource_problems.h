@@ -21,6 +21,8 @@ namespace jaco::server {
 // `restore_unix_ms` is when the servers were last restored, or 0.
 std::optional<Problem> NodeProblem(const jobs::Host& host,
                                    int64_t restore_unix_ms);
+std::optional<Problem> DrainedNodeProblem(const jobs::JobTables& tables,
+                                          const jobs::Host& host);
 // For a cluster with nodes.
 std::optional<Problem> RestoreProblem(int64_t restore_unix_ms, absl::Time now);
 std::optional<Problem> VolumeProblem(const jobs::JobTables& tables,

@@ -39,6 +39,21 @@ TEST(ResourceProblemsTest, ANodeThatIsDownAfterARestoreMayHaveNewerData) {
   EXPECT_TRUE(warns(kToday + 9 * kOneDay));
 }
 
+TEST(ResourceProblemsTest, NotesADrainedNodeThatStillHoldsData) {
+  jobs::testing::JobRig rig;
+  rig.AddHostWith("volumes { name: 'db' path: '/srv/db' }");
+  rig.AddHosts(1);
+  const auto level = [&rig](int number, const char* drain) {
+    jobs::Host host = *rig.tables.FindHost(rig.HostId(number));
+    host.set_ineligible(true);
+    host.mutable_last_drain()->set_status(drain);
+    return LevelOf(DrainedNodeProblem(rig.tables, host));
+  };
+  EXPECT_EQ(level(1, "draining"), "none");
+  EXPECT_EQ(level(1, "complete"), "note");
+  EXPECT_EQ(level(2, "complete"), "none");
+}
+
 TEST(ResourceProblemsTest, AVolumeWarnsBeforeItIsFull) {
   jobs::testing::JobRig rig;
   rig.AddHosts(1);
