@@ -120,6 +120,21 @@ void WarnAboutData(const JobTables& tables, const Allocation& allocation,
   }
 }
 
+void WarnIfHandoverMisses(const JobTables& tables, const Job& job,
+                          const Placement& placement,
+                          std::set<std::string>& warnings) {
+  const Group& group = job.groups(static_cast<int>(placement.group()));
+  if (IsOnEveryHost(job, group)) return;
+  const auto [owner, path] =
+      FindPreviousOwner(tables, job, group, placement.slot());
+  if (path.empty() || owner->host_id() == placement.host_id()) return;
+  warnings.insert(
+      absl::StrCat("Group \"", group.name(), "\" of job \"", JobLabel(job.id()),
+                   "\" starts on another node, without the data that group \"",
+                   owner->group(), "\" has in ", path, " on node ",
+                   tables.FindHost(owner->host_id())->facts().name(), "."));
+}
+
 bool HasVolumesElsewhere(const JobTables& tables,
                          const Allocation& allocation) {
   const Job& job = tables.VersionOf(allocation).job();
@@ -167,6 +182,7 @@ std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
   std::map<std::pair<uint64_t, uint32_t>, bool>
       compared;  // By version and group.
   for (const Placement& placement : plan.placements()) {
+    WarnIfHandoverMisses(tables, job, placement, warnings);
     const Allocation* previous = tables.FindAllocation(placement.previous_id());
     if (previous == nullptr || IsServiceCanary(*previous) ||
         tables.FindHost(previous->host_id()) == nullptr ||

@@ -89,10 +89,9 @@ bool IsGivenUp(const Group& group, const Allocation& previous) {
           (previous.cause() == CAUSE_RESCHEDULE && !HasRun(previous)));
 }
 
-}  // namespace
-
-Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
-                       const Group& group, const Vacancy& vacancy) {
+Placer::Hints HintsFromOwnPast(const JobTables& tables,
+                               const JobVersion& placed, const Group& group,
+                               const Vacancy& vacancy) {
   const Allocation* previous = vacancy.previous.allocation;
   Placer::Hints hints{.only = vacancy.host, .slot = vacancy.slot};
   if (vacancy.cause == CAUSE_RESCHEDULE ||
@@ -114,6 +113,26 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
          RetriesOnItsNode(tables, placed.job(), group, vacancy)))
       hints.inherited = "/";
   }
+  return hints;
+}
+
+}  // namespace
+
+Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
+                       const Group& group, const Vacancy& vacancy) {
+  Placer::Hints hints = HintsFromOwnPast(tables, placed, group, vacancy);
+  if (hints.only != nullptr || !hints.inherited.empty()) return hints;
+  const PreviousOwner owner =
+      FindPreviousOwner(tables, placed.job(),
+                        *FindGroup(placed.job(), group.name()), vacancy.slot);
+  if (owner.allocation == nullptr) return hints;
+  hints.preferred = &tables.IndexOfHost(owner.allocation->host_id());
+  // The owner keeps its ports and memory until it has exited. If the paths
+  // differ, waiting is worthwhile only if that is certain to happen soon.
+  hints.awaits_capacity =
+      !IsFinished(*owner.allocation) &&
+      (!owner.path.empty() ||
+       FindGroup(placed.job(), owner.allocation->group()) == nullptr);
   return hints;
 }
 
