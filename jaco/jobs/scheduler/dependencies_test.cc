@@ -258,6 +258,8 @@ TEST_F(NodePathsTest, ARenamedGroupWaitsForTheCapacityOfItsPredecessor) {
     launch(absl::StrCat("g", ++programs_), path);
     EXPECT_EQ(Layout("a"), "") << path;
     EXPECT_EQ(WhyBlocked("a"), "memory");
+    for (const Evaluation* blocked : tables.index().blocked)
+      EXPECT_EQ(blocked->unplaced(0).evaluated(), 1U);
     Step();
     EXPECT_EQ(Layout("a"), node) << path;
   }

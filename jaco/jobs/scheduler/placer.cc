@@ -226,8 +226,10 @@ bool Placer::IsAwaitingCapacity(const Hints& hints) {
     return false;
   Choice choice{.host = hints.preferred};
   const std::string lack = Fit(hints.predecessors, choice);
-  if (!lack.empty()) ++exhausted_[lack];
-  return !lack.empty();
+  // `Admits` counts the node as evaluated, which clients need for the reason.
+  if (lack.empty() || !Admits(*hints.preferred)) return false;
+  ++exhausted_[lack];
+  return true;
 }
 
 // The other agents of a machine can reuse the predecessor's ports too.
