@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -38,6 +39,7 @@ constexpr char kHolesTag[] = "holes=";
 constexpr uint64_t kHoleBytesMin = 1 << 20;
 constexpr size_t kSnapshotIdBytes = 64;
 constexpr size_t kHostNameBytesMax = 128;
+constexpr size_t kListingBytesMax = jobs::kVolumeReportBytesMax / 2;
 // A younger draft may belong to a backup that is still running.
 constexpr Duration kDraftTime = Seconds(7 * 24 * 3600);
 
@@ -156,6 +158,105 @@ bool IsAskedFor(const Backup& backup, const jobs::VolumeStep& step) {
           }));
 }
 
+// Pairs of a rank and an index into the backups. Rank 0 is for those that a
+// listing needs most, rank 1 for the newest of each series, and so on.
+using Ranking = std::set<std::pair<size_t, size_t>>;
+
+Ranking RankListed(const Backups& all, const jobs::VolumeStep& step) {
+  std::map<std::string, size_t> counts;
+  std::set<std::string> owners;
+  Ranking ranked;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (!IsAskedFor(all[i], step)) continue;
+    const size_t rank = counts[all[i].series]++;
+    const bool is_named = absl::c_any_of(step.items(), [&](const auto& item) {
+      return !item.snapshot().empty() &&
+             absl::StartsWith(all[i].snapshot.id(), item.snapshot());
+    });
+    // The servers must learn whose data a repository has.
+    const bool is_first_of_owner =
+        all[i].snapshot.has_volume()
+            ? owners.insert(all[i].snapshot.volume().name_space()).second
+            : rank == 0;
+    const bool is_vital = is_named || is_first_of_owner;
+    ranked.emplace(is_vital ? 0 : rank + 1, i);
+  }
+  return ranked;
+}
+
+struct Selection {
+  std::vector<size_t> chosen;  // Indexes into the backups, in ascending order.
+  bool omits_series = false;
+};
+
+// Takes as many backups as fit. Leaves a place for a last entry if `has_more`,
+// or if some series does not fit.
+Selection SelectListed(const Ranking& ranked, const Backups& all,
+                       bool has_more = false) {
+  Selection selection;
+  std::vector<size_t>& chosen = selection.chosen;
+  size_t bytes = 0;
+  for (const auto& [rank, i] : ranked) {
+    bytes += all[i].snapshot.ByteSizeLong();
+    if (chosen.size() == size_t{jobs::kSnapshotsMax} ||
+        bytes > kListingBytesMax) {
+      selection.omits_series = rank <= 1;
+      break;
+    }
+    chosen.push_back(i);
+  }
+  if ((has_more || selection.omits_series) &&
+      chosen.size() == size_t{jobs::kSnapshotsMax})
+    chosen.pop_back();
+  absl::c_sort(chosen);
+  return selection;
+}
+
+// Adds the volumes whose names follow `start`, for as long as the newest
+// backups of all their series fit. The first name always gets a place.
+void AddPage(const Backups& all, const std::string& name_space,
+             const std::string& start, jobs::VolumeResult& result) {
+  std::map<std::string, Ranking> by_name;
+  std::map<std::string, size_t> counts;
+  // These show the servers where the other volumes of each node have gone.
+  std::map<std::string, size_t> earlier_by_host;
+  for (size_t i = 0; i < all.size(); ++i) {
+    const jobs::Volume& label = all[i].snapshot.volume();
+    if (label.name_space() != name_space) continue;
+    if (label.name() > start) {
+      by_name[label.name()].emplace(++counts[all[i].series], i);
+    } else if (!label.per_node()) {
+      earlier_by_host.emplace(label.host_id(), i);
+    }
+  }
+  Ranking page;
+  size_t count = 0, bytes = 0;
+  auto next = by_name.begin();
+  for (; next != by_name.end(); ++next) {
+    Ranking& ranked = next->second;
+    for (const auto& [rank, i] : Ranking(ranked)) {
+      if (const auto earlier =
+              earlier_by_host.extract(all[i].snapshot.volume().host_id()))
+        ranked.emplace(1, earlier.mapped());
+    }
+    for (const auto& [rank, i] : ranked) {
+      if (rank > 1) break;
+      ++count;
+      bytes += all[i].snapshot.ByteSizeLong();
+    }
+    if (!page.empty() &&
+        (count >= size_t{jobs::kSnapshotsMax} || bytes > kListingBytesMax))
+      break;
+    page.merge(ranked);
+  }
+  const bool has_more = next != by_name.end();
+  const Selection selection = SelectListed(page, all, has_more);
+  for (const size_t i : selection.chosen)
+    *result.add_snapshots() = all[i].snapshot;
+  if (has_more)
+    result.add_snapshots()->mutable_volume()->set_name(std::prev(next)->first);
+}
+
 // Keeps the newest backup of each series in its last `count` periods that have
 // one, as restic does. `format` names a period; without it, each backup is one.
 void KeepPeriods(const Backups& all, uint32_t count, absl::string_view format,
@@ -228,41 +329,16 @@ std::string MessageOfLine(absl::string_view line) {
 
 void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result) {
-  // The newest of each series come first, then the second newest, and so on.
-  std::map<std::string, size_t> counts;
-  std::set<std::string> owners;
-  std::set<std::pair<size_t, size_t>> ranked;
-  for (size_t i = 0; i < all.size(); ++i) {
-    if (!IsAskedFor(all[i], step)) continue;
-    const size_t rank = counts[all[i].series]++;
-    const bool is_named = absl::c_any_of(step.items(), [&](const auto& item) {
-      return !item.snapshot().empty() &&
-             absl::StartsWith(all[i].snapshot.id(), item.snapshot());
-    });
-    // The servers must learn whose data a repository has.
-    const bool is_first_of_owner =
-        all[i].snapshot.has_volume()
-            ? owners.insert(all[i].snapshot.volume().name_space()).second
-            : rank == 0;
-    const bool is_vital = is_named || is_first_of_owner;
-    ranked.emplace(is_vital ? 0 : rank + 1, i);
-  }
-  std::vector<size_t> chosen;
-  bool omits_series = false;
-  size_t bytes = 0;
-  for (const auto& [rank, i] : ranked) {
-    bytes += all[i].snapshot.ByteSizeLong();
-    if (chosen.size() == size_t{jobs::kSnapshotsMax} ||
-        bytes > jobs::kVolumeReportBytesMax / 2) {
-      omits_series = rank <= 1;
-      break;
-    }
-    chosen.push_back(i);
-  }
-  if (omits_series && !chosen.empty()) chosen.pop_back();
-  absl::c_sort(chosen);
-  for (const size_t i : chosen) *result.add_snapshots() = all[i].snapshot;
-  if (omits_series) result.add_snapshots();
+  if (step.items_size() == 1 && step.items(0).snapshot() == jobs::kListCursor)
+    return AddPage(all, step.name_space(), step.items(0).volume().name(),
+                   result);
+  const Selection selection = SelectListed(RankListed(all, step), all);
+  if (selection.omits_series && step.kind() == jobs::COPY_KIND_LIST &&
+      step.items().empty())
+    return AddPage(all, step.name_space(), "", result);
+  for (const size_t i : selection.chosen)
+    *result.add_snapshots() = all[i].snapshot;
+  if (selection.omits_series) result.add_snapshots();
 }
 
 absl::StatusOr<Backup> ChooseBackup(const Backups& all,

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/model/volume.pb.h"
 #include "jaco/jobs/model/volume_copies.h"
 
@@ -122,6 +124,57 @@ TEST_F(SnapshotsTest, AListThatOmitsVolumesHasEveryNamespace) {
   jobs::VolumeResult result;
   AddListed(All(), step_, result);
   EXPECT_EQ(result.snapshots(jobs::kSnapshotsMax - 2).id(), Id('1'));
+}
+
+TEST_F(SnapshotsTest, PagesHaveEveryVolumeOfANamespace) {
+  for (int i = 0; i < 1200; ++i) {
+    for (const char* origin : {"first", "second"})
+      Add('1', i, VolumeTags("a", absl::StrCat(i), origin));
+    Add('2', -1, VolumeTags("a", absl::StrCat(i), "first"));
+  }
+  Add('3', 0, VolumeTags("b", "other"));
+  step_.set_kind(jobs::COPY_KIND_LIST);
+  step_.set_name_space("a");
+  // Long labels fill a page before the number of entries does.
+  for (const size_t label_bytes : {0, 3000}) {
+    Backups all = All();
+    for (Backup& one : all)
+      one.snapshot.mutable_volume()->set_host_id(std::string(label_bytes, 'h'));
+    step_.clear_items();
+    std::map<std::string, int> newest;
+    std::string start;
+    do {
+      jobs::VolumeOperation page;
+      AddListed(all, step_, *page.mutable_result());
+      ASSERT_LE(page.result().snapshots_size(), jobs::kSnapshotsMax);
+      ASSERT_LT(page.ByteSizeLong(), jobs::kVolumeReportBytesMax);
+      int earlier = 0;
+      for (const jobs::VolumeSnapshot& one : page.result().snapshots()) {
+        if (one.id().empty() || one.id() == Id('2')) continue;
+        ++(one.volume().name() <= start ? earlier
+                                        : newest[one.volume().name()]);
+      }
+      EXPECT_EQ(earlier, start.empty() ? 0 : 1);
+      start = jobs::NextPageStartOf(page);
+      step_.clear_items();
+      step_.add_items()->mutable_volume()->set_name(start);
+      step_.mutable_items(0)->set_snapshot(std::string(jobs::kListCursor));
+    } while (!start.empty());
+    EXPECT_EQ(newest.size(), 1200);
+    EXPECT_THAT(newest, ::testing::Each(::testing::Pair(::testing::_, 2)));
+  }
+}
+
+TEST_F(SnapshotsTest, ANameWithTooManySeriesDoesNotHideTheNext) {
+  for (int i = 0; i < 600; ++i)
+    Add('1', i, VolumeTags("a", "logs", absl::StrCat(i)));
+  Add('2', 0, VolumeTags("a", "web"));
+  step_.set_kind(jobs::COPY_KIND_LIST);
+  step_.set_name_space("a");
+  jobs::VolumeOperation page;
+  AddListed(All(), step_, *page.mutable_result());
+  EXPECT_EQ(page.result().snapshots_size(), jobs::kSnapshotsMax);
+  EXPECT_EQ(jobs::NextPageStartOf(page), "logs");
 }
 
 TEST_F(SnapshotsTest, KeepsWhatAnySeriesNeeds) {

@@ -4,6 +4,8 @@
     e2e_volume_repositories_test.py JACOD JACO
 """
 
+import base64
+import contextlib
 import os
 import shutil
 import signal
@@ -11,6 +13,7 @@ import socket
 import stat
 import subprocess
 import time
+import uuid
 from unittest import mock
 
 from e2e_volume_tools import VolumeCopyCase, descendants, describe
@@ -30,6 +33,17 @@ def corrupt(pack, offset, data=b'corrupt'):
     file.write(data)
 
 
+def label_tag(name, directory, per_node=False, size=4):
+  """Returns the tag with which a backup describes a volume."""
+  label = b''.join(
+      key + bytes([len(text)]) + text.encode()  # The fields of jobs.Volume.
+      for key, text in ((b'\x12', name), (b'\x1a', 'default'),
+                        (b'\x82\x01', directory), (b'\x8a\x01', directory)))
+  if per_node:
+    label += b'\xa8\x01\x01'
+  return f'--tag=label={size}:{base64.urlsafe_b64encode(label).decode()}'
+
+
 class VolumeRepositoriesTest(VolumeCopyCase):
 
   def begin_with_large_file(self):
@@ -37,6 +51,24 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     repository = self.begin_with_repository()
     (self.path() / 'large').write_bytes(os.urandom(1 << 20))
     return repository
+
+  def test_restoring_all_of_more_volumes_than_a_listing_has(self):
+    self.begin()
+    directory = str(uuid.uuid4())
+    (self.files / directory).mkdir()
+    (self.files / directory / 'text').write_text('kept')
+    repository = self.files / 'repository'
+    self.restic(repository, 'init')
+    # A restore skips the volumes that are on every node, which saves time.
+    tags = [label_tag(f'm{i}', directory, per_node=True) for i in range(600)]
+    with contextlib.chdir(self.files):
+      self.restic(repository, 'backup', directory, '--tag=jaco-volume',
+                  label_tag('a', directory), *tags, label_tag('z', directory))
+    self.add_repository(repository)
+    output = self.volume('restore', '--all', '--namespace=*')
+    self.assertEqual(output.count('Skipped volume'), len(tags))
+    for name in 'a', 'z':
+      self.assertEqual((self.path(name) / 'text').read_text(), 'kept')
 
   def test_the_client_gets_the_library_path_of_the_server(self):
     self.begin()

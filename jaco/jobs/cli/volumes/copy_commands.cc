@@ -66,8 +66,16 @@ std::set<std::string> UnrestoredNamespaces(JobClient& client,
        client.GetIfAllowed("/v1/volumes/repositories").Items()) {
     if (!options.repository.empty() && options.repository != one["Name"].Text())
       continue;
-    for (const cmd::Json& volume : one["Unrestored"].Items())
-      names.insert(volume.Text().substr(0, volume.Text().find('/')));
+    std::set<std::string> own;
+    bool names_all = false;
+    for (const cmd::Json& entry : one["Unrestored"].Items()) {
+      const std::string volume = entry.Text();
+      own.insert(volume.substr(0, volume.find('/')));
+      // The servers add "NAMESPACE/*" only if they know every namespace.
+      names_all |= volume.ends_with("/*") && volume != "*/*";
+    }
+    if (names_all) own.erase("*");
+    names.merge(own);
   }
   return names;
 }
@@ -82,8 +90,9 @@ bool PrepareFullRestore(JobClient& client, const CopyOptions& options,
     if (name == "*") {
       if (client.spans_namespaces())
         runner.Fail(ErrorCode::kTooLarge,
-                    "the repository has too many volumes to find all of their "
-                    "namespaces; create those that `restic snapshots` shows, "
+                    "the list of the repository's namespaces is incomplete, "
+                    "because it has too many; create those that `restic "
+                    "snapshots` shows, "
                     "and restore each");
       continue;
     }
@@ -101,6 +110,20 @@ bool PrepareFullRestore(JobClient& client, const CopyOptions& options,
       return false;
   }
   return true;
+}
+
+// The volumes of a page go to the nodes that the earlier pages have chosen, so
+// even --detach waits for all pages but the last.
+void RestoreInNamespace(OperationRunner& runner, boost::json::object request,
+                        bool all) {
+  request["Paged"] = all;
+  auto page = runner.List(request);
+  while (page) {
+    request["Listing"] = (*page)["ID"].Text();
+    if (!all || !(*page)["More"].IsTrue()) return runner.Run(request);
+    runner.RunAndWait(request);
+    page = runner.List(request);
+  }
 }
 
 int RunCopyCommand(JobClient& client, const std::string& kind,
@@ -129,11 +152,10 @@ int RunCopyCommand(JobClient& client, const std::string& kind,
   for (const std::string& name : namespaces) {
     client.UseNamespace(name);
     if (kind == "restore") {
-      const auto listing = runner.List(request);
-      if (!listing) continue;
-      request["Listing"] = (*listing)["ID"].Text();
+      RestoreInNamespace(runner, request, options.all);
+    } else {
+      runner.Run(request);
     }
-    runner.Run(request);
   }
   return namespaces.empty() ? 1 : runner.Finish();
 }

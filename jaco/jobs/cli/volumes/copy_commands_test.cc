@@ -35,6 +35,37 @@ TEST_F(CopyCommandsTest, ARestoreListsAgainIfTheNodeGoesDown) {
   EXPECT_THAT(Sent(kStart).back(), HasSubstr(R"("Listing":"second")"));
 }
 
+TEST_F(CopyCommandsTest, RestoringAllFailsIfALaterPageDoes) {
+  On("GET /v1/volumes/repositories", {"[]"});
+  On(kStart, {"{'Operations':[{'ID':'first','Phase':'done','More':true}]}",
+              "{'Operations':[{'ID':'o','Phase':'copying'}]}",
+              "{'Operations':[{'Phase':'failed','Error':'no connection'}]}"});
+  On("GET /v1/volumes/operation/o", {"{'Phase':'done'}"});
+  EXPECT_EQ(Run({"volume", "restore", "--all", "--detach"}), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("Finished"));
+  EXPECT_THAT(err_.str(), HasSubstr("no connection"));
+  EXPECT_THAT(Sent(kStart).back(),
+              testing::AllOf(HasSubstr(R"("Kind":"list")"),
+                             HasSubstr(R"("Listing":"first")")));
+}
+
+TEST_F(CopyCommandsTest, RestoringAllFailsUnlessEveryNamespaceIsKnown) {
+  On("GET /v1/namespaces", {"[{'Name':'default'}]"});
+  On("GET /v1/volumes/operations?namespace=default", {"[]"});
+  On("PUT /v1/volumes/operations?namespace=default",
+     {"{'Operations':[{'Phase':'done'}]}"});
+  On(kStart, {"{'Operations':[{'Phase':'done'}]}"});
+  On("GET /v1/namespace/default", {"{}"});
+  On("GET /v1/namespace/default?namespace=%2A", {"{}"});
+  const auto restore = [this](const std::string& unrestored) {
+    On("GET /v1/volumes/repositories", {"[{'Unrestored':" + unrestored + "}]"});
+    return Run({"volume", "restore", "--all", "--namespace=*"});
+  };
+  EXPECT_EQ(restore("['*/*','default/*']"), 0) << err_.str();
+  EXPECT_EQ(restore("['*/*','default/db']"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("is incomplete"));
+}
+
 TEST_F(CopyCommandsTest, TheListDatesFoundCopies) {
   On("GET /v1/volumes/copies",
      {"[{'Name':'db','Copy':'found','UseTime':1750000000000000000}]"});

@@ -111,6 +111,12 @@ void OperationRunner::Run(boost::json::object request) {
   Follow(client_.Put(kOperationsPath, boost::json::serialize(request)));
 }
 
+void OperationRunner::RunAndWait(boost::json::object request) {
+  const bool was_detached = std::exchange(detach_, false);
+  Run(std::move(request));
+  detach_ = was_detached;
+}
+
 void OperationRunner::Follow(const std::optional<cmd::Json>& response) {
   failed_ = failed_ || !response;
   if (!response) return;

@@ -34,6 +34,8 @@ class OperationRunner {
 
   // Sends a request to /v1/volumes/operations, and follows its operations.
   void Run(boost::json::object request);
+  // Like Run, but waits for the operations even if detached.
+  void RunAndWait(boost::json::object request);
   // Follows the operations of a response, or of a request that has failed.
   void Follow(const std::optional<cmd::Json>& response);
   // Runs a list operation, even if detached. Returns the finished operation.
@@ -55,7 +57,7 @@ class OperationRunner {
   bool CheckDone(const std::optional<cmd::Json>& operation);
 
   JobClient& client_;
-  const bool detach_;
+  bool detach_;
   std::vector<std::string> operations_;  // In JSON.
   std::vector<std::string> notes_;
   bool failed_ = false;

@@ -48,7 +48,13 @@ void AddBackups(const JobTables& tables, const VolumeOperation& operation,
                 ShownBackups shown, json::object& object) {
   json::array list;
   for (const VolumeSnapshot& one : operation.result().snapshots()) {
-    if (one.id().empty()) continue;  // Marks a listing as incomplete.
+    if (one.id().empty()) {  // The last entry of an incomplete listing.
+      if (operation.kind() == COPY_KIND_LIST)
+        object["Warning"] =
+            "the list is incomplete, because there are too many volumes; name "
+            "a volume to see its backups";
+      continue;
+    }
     if (!operation.name_space().empty() &&
         one.volume().name_space() != operation.name_space())
       continue;
@@ -73,6 +79,7 @@ void AddBackups(const JobTables& tables, const VolumeOperation& operation,
                      {"RestoredFromTime", UnixNanos(source.unix_ms)}});
   }
   object["Backups"] = std::move(list);
+  if (!NextPageStartOf(operation).empty()) object["More"] = true;
 }
 
 json::object OperationValue(const JobTables& tables,
@@ -80,6 +87,7 @@ json::object OperationValue(const JobTables& tables,
                             ShownBackups shown) {
   json::array items;
   for (const VolumeOperation::Item& item : operation.items()) {
+    if (!PageStartOf(operation).empty()) break;  // A cursor is no volume.
     items.push_back(json::object{{"Name", item.name()},
                                  {"SourceID", item.source_id()},
                                  {"TargetID", item.target_id()},
@@ -125,6 +133,7 @@ absl::StatusOr<CopyRequest> ReadCopyRequest(const Members& members) {
                       .interval_ns = members.Integer("Interval"),
                       .after = members.Number("After"),
                       .all = members.Bool("All"),
+                      .paged = members.Bool("Paged"),
                       .alone = members.Bool("Alone"),
                       .off = members.Bool("Off"),
                       .accepts_loss = members.Bool("AcceptLoss")};

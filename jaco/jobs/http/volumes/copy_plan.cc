@@ -14,6 +14,7 @@
 #include "jaco/jobs/http/volumes/copy_planner.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/grants.h"
+#include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/service/copies/copy_schedule.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
@@ -363,6 +364,10 @@ absl::Status CopyPlanner::Check() {
 // Without a current volume, only the backups tell which volumes belong
 // together, so the list covers the namespace.
 absl::Status CopyPlanner::List() {
+  if (request_.paged && !request_.listing.empty()) return ListNextPage();
+  if (request_.backup == kListCursor)
+    return MakeError(ErrorCode::kValidationFailed,
+                     "the ID of a backup has at most 64 digits");
   if (absl::Status status = AddRepositoryStart(COPY_KIND_LIST); !status.ok())
     return status;
   VolumeStart& start = *plan_.steps.back().command.mutable_start();
@@ -375,6 +380,25 @@ absl::Status CopyPlanner::List() {
   // A long list would otherwise leave out an old backup that is to be restored.
   for (VolumeStart::Item& item : *start.mutable_items())
     item.set_snapshot(request_.backup);
+  return absl::OkStatus();
+}
+
+// The cursor stays on the servers, because it may be the name of a volume that
+// the caller must not see.
+absl::Status CopyPlanner::ListNextPage() {
+  const auto previous = FindListing();
+  if (!previous.ok()) return previous.status();
+  const std::string start = NextPageStartOf(**previous);
+  if (start.empty() || (*previous)->repository() != repository_)
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat("listing ", request_.listing,
+                     " has no further page in repository ", repository_));
+  if (absl::Status status = AddRepositoryStart(COPY_KIND_LIST); !status.ok())
+    return status;
+  auto& cursor = *plan_.steps.back().command.mutable_start()->add_items();
+  cursor.mutable_volume()->set_name(start);
+  cursor.set_snapshot(std::string(kListCursor));
   return absl::OkStatus();
 }
 

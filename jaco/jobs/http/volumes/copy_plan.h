@@ -30,6 +30,9 @@ struct CopyRequest {
   // attempt of this request.
   std::optional<uint64_t> after;
   bool all = false;
+  // If true, the client asks for each further page of a listing, with the
+  // previous page as `listing`.
+  bool paged = false;
   bool alone = false;  // If true, leaves out the connected volumes.
   bool off = false;
   bool accepts_loss = false;

@@ -57,6 +57,7 @@ class CopyPlanner {
   absl::Status Move();
   absl::Status Standby();
   absl::Status List();
+  absl::Status ListNextPage();
   absl::Status Check();
   absl::Status AddRepositoryStart(CopyKind kind);
 
@@ -78,7 +79,9 @@ class CopyPlanner {
 
   // restore_plan.cc
   absl::Status Restore();
+  absl::StatusOr<const VolumeOperation*> FindListing() const;
   absl::Status FindBackups();
+  bool LacksVolumes(const VolumeOperation& listing) const;
   absl::StatusOr<Restored> ChooseBackup() const;
   const VolumeSnapshot* BackupBeside(const VolumeSnapshot& first,
                                      const std::string& name, bool exact) const;
@@ -100,6 +103,8 @@ class CopyPlanner {
   std::string repository_;
   // Those of the volumes in use come first, and then the newest.
   std::vector<const VolumeSnapshot*> backups_;
+  std::string page_start_;  // Earlier pages had the names up to this one.
+  bool is_listing_incomplete_ = false;
   CopyPlan plan_;
 };
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/app/testing/route_fixture.h"
 #include "jaco/base/error.h"
+#include "jaco/jobs/model/restore_event.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::jobs::http {
@@ -23,6 +24,7 @@ class CopyRoutesTest : public net::JobRoutesTest {
  protected:
   static constexpr char kOperations[] = "/v1/volumes/operations";
   static constexpr char kRepository[] = "/v1/volumes/repository/r";
+  static inline const std::string kCursor{kListCursor};
 
   CopyRoutesTest() {
     for (const std::string name : {"a", "b", "c"}) {
@@ -61,6 +63,13 @@ class CopyRoutesTest : public net::JobRoutesTest {
            "id: 'list' kind: COPY_KIND_LIST phase: PHASE_DONE name_space: "
            "'default' repository: 'r' result {" +
                backups + "}");
+  }
+
+  // The page begins after "db".
+  void AddLaterPage(const std::string& backups) {
+    AddListing(backups);
+    PutRow(*jobs_.rows.FindOperation("list"),
+           "items { name: 'db' snapshot: '" + kCursor + "' }");
   }
 
   void Grant(uint64_t granted, const char* name_space = "default") {
@@ -478,6 +487,51 @@ TEST_F(CopyRoutesTest, RestoringAllReportsAnIncompleteListing) {
       Put(kOperations, R"({"Listing":"list","Kind":"restore","All":true})")
           .Said(),
       HasSubstr("too many volumes"));
+}
+
+TEST_F(CopyRoutesTest, OnlyAClientThatPagesMayGetAPartOfTheVolumes) {
+  constexpr char kPaged[] = R"(,"All":true,"Paged":true)";
+  const auto is_incomplete = HasSubstr("is incomplete");
+  const auto restore_all = [this](const char* paged) {
+    return Put(kOperations,
+               absl::StrCat(R"({"Listing":"list","Kind":"restore")", paged,
+                            "}"))
+        .Said();
+  };
+  AddListing(Saved("1", "db", "a") + "snapshots { volume { name: 'db' } }");
+  EXPECT_THAT(Get("/v1/volumes/operation/list").body,
+              AllOf(HasSubstr(R"("More":true)"), is_incomplete));
+  EXPECT_THAT(restore_all(kPaged), Not(is_incomplete));
+  EXPECT_THAT(restore_all(R"(,"All":true)"), is_incomplete);
+  EXPECT_THAT(restore_all(R"(,"Volume":"web")"), is_incomplete);
+  EXPECT_THAT(Start("list", "", kPaged),
+              AllOf(HasSubstr(R"(name: "db")"), HasSubstr(kCursor)));
+  // The agent knows no pages.
+  AddListing(Saved("1", "db", "a") + "snapshots {}");
+  EXPECT_THAT(restore_all(kPaged), is_incomplete);
+  EXPECT_THAT(Start("list", "", kPaged), HasSubstr("no further page"));
+  AddLaterPage(Saved("1", "db", "a"));
+  EXPECT_THAT(restore_all(kPaged), is_incomplete);
+}
+
+TEST_F(CopyRoutesTest, AClientNeitherSeesNorChoosesTheCursor) {
+  AddLaterPage(Saved("1", "web", "a"));
+  EXPECT_THAT(Get("/v1/volumes/operation/list").body,
+              Not(HasSubstr(R"("db")")));
+  EXPECT_THAT(Start("list", "db",
+                    absl::StrCat(R"(,"Backup":")", kCursor, "\"").c_str()),
+              HasSubstr("400 "));
+}
+
+TEST_F(CopyRoutesTest, ALaterPageJoinsTheVolumesOfItsFormerNode) {
+  for (const std::string host : {"a", "b"}) {
+    AddCopy("db-current", "host_id: '" + host + "'");
+    AddLaterPage(Saved("3", "db", "old") + Saved("2", "cache", "old") +
+                 Saved("1", "web", "old"));
+    EXPECT_THAT(Start("restore", "", R"(,"All":true,"Paged":true)"),
+                AllOf(HasSubstr(R"(snapshot: "1" } host_id: ")" + host),
+                      Not(HasSubstr("cache"))));
+  }
 }
 
 TEST_F(CopyRoutesTest, RestoringAllKeepsTheVolumesOfANodeTogether) {

@@ -119,8 +119,7 @@ const VolumeSnapshot* RestoredBefore(
 
 }  // namespace
 
-// The settings of a new volume come from the repository, never from the client.
-absl::Status CopyPlanner::FindBackups() {
+absl::StatusOr<const VolumeOperation*> CopyPlanner::FindListing() const {
   const VolumeOperation* listing = tables_.FindOperation(request_.listing);
   if (listing == nullptr || listing->kind() != COPY_KIND_LIST ||
       listing->name_space() != request_.name_space ||
@@ -128,19 +127,40 @@ absl::Status CopyPlanner::FindBackups() {
     return MakeError(ErrorCode::kValidationFailed,
                      "Listing must be the ID of a recent, finished list "
                      "operation in this namespace");
-  repository_ = listing->repository();
-  for (const VolumeSnapshot& one : listing->result().snapshots()) {
+  return listing;
+}
+
+// Returns true if there are volumes that the client will not get on any page.
+bool CopyPlanner::LacksVolumes(const VolumeOperation& listing) const {
+  if (is_listing_incomplete_)
+    return !request_.paged || NextPageStartOf(listing) <= page_start_;
+  // An agent that knows no pages takes the cursor for the name to list.
+  return !page_start_.empty() &&
+         absl::c_none_of(backups_, [this](const VolumeSnapshot* one) {
+           return one->volume().name() > page_start_;
+         });
+}
+
+// The settings of a new volume come from the repository, never from the client.
+absl::Status CopyPlanner::FindBackups() {
+  const auto found = FindListing();
+  if (!found.ok()) return found.status();
+  const VolumeOperation& listing = **found;
+  repository_ = listing.repository();
+  page_start_ = PageStartOf(listing);
+  for (const VolumeSnapshot& one : listing.result().snapshots()) {
     if (one.volume().name_space() == request_.name_space)
       backups_.push_back(&one);
-    if (request_.all && one.id().empty())
-      plan_.errors.push_back(
-          MakeError(ErrorCode::kTooLarge,
-                    absl::StrCat("repository ", repository_,
-                                 " has too many volumes of namespace ",
-                                 request_.name_space,
-                                 " for one listing; restore the rest by name, "
-                                 "which `restic snapshots` shows")));
+    is_listing_incomplete_ |= one.id().empty();
   }
+  if (request_.all && LacksVolumes(listing))
+    plan_.errors.push_back(MakeError(
+        ErrorCode::kTooLarge,
+        absl::StrCat("the list of backups is incomplete, because repository ",
+                     repository_, " has too many volumes of namespace ",
+                     request_.name_space,
+                     " for one listing; upgrade the client and the agents, or "
+                     "restore the rest by name with --alone")));
   // A later volume of the same name, which may be empty, has its own backups.
   const std::set<std::string> origins = OriginsInUse(tables_, backups_);
   absl::c_stable_partition(backups_, [&](const VolumeSnapshot* one) {
@@ -188,6 +208,11 @@ absl::StatusOr<CopyPlanner::Restored> CopyPlanner::ChooseBackup() const {
     }
   }
   if (chosen.backup != nullptr) return chosen;
+  if (is_listing_incomplete_)
+    return Refusal(ErrorCode::kNotFound, "is not in the listing of repository ",
+                   repository_,
+                   ", which is incomplete; give --alone to look for this "
+                   "volume only, or use --all");
   return Refusal(ErrorCode::kNotFound, "has no backup ", request_.backup,
                  request_.backup.empty() ? "" : " ", "in repository ",
                  repository_,
@@ -285,7 +310,8 @@ void CopyPlanner::RestoreAll() {
   std::map<std::string, std::vector<Restored>> by_former_host;
   for (const VolumeSnapshot* backup : backups_) {
     const Volume& label = backup->volume();
-    if (!seen.insert(label.name()).second) continue;
+    if (label.name() <= page_start_ || !seen.insert(label.name()).second)
+      continue;
     const VolumesByHost& rows =
         tables_.VolumesNamed(request_.name_space, label.name());
     const Restored one{backup, rows.empty() ? nullptr : rows.begin()->second};
@@ -297,7 +323,7 @@ void CopyPlanner::RestoreAll() {
     if (absl::Status status = AddRestore(set); !status.ok())
       plan_.errors.push_back(status);
   }
-  if (seen.empty())
+  if (backups_.empty() && page_start_.empty())
     plan_.notes.push_back(absl::StrCat("Repository ", repository_,
                                        " has no backups of namespace ",
                                        request_.name_space, "."));

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -577,6 +578,26 @@ TEST_F(CopyChangeTest, AJobWaitsForBackupsFromAnotherCluster) {
   }
   EXPECT_EQ(Layout("app"), "h3");
   EXPECT_EQ(States(), "h1:current h3:current");
+}
+
+TEST_F(CopyChangeTest, AnIncompleteListingMayStillNameEveryNamespace) {
+  const auto unrestored = [this](const std::string& settings,
+                                 const std::vector<std::string>& namespaces) {
+    Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' "
+       "undo: '' " +
+       settings + " } }");
+    EXPECT_EQ(Start("OPEN", "", 1, "repository: 'r'"), "");
+    std::string listing;
+    for (const std::string& name : namespaces)
+      listing += "snapshots { id: '1' volume { name: 'v' name_space: '" + name +
+                 "' } }";
+    FinishStep(listing + "snapshots {}");
+    return absl::StrJoin(tables.FindRepository("r")->unrestored(), " ");
+  };
+  EXPECT_EQ(unrestored("", {"a", "b"}), "*/* a/v b/v");
+  Do("volume { repository_delete: 'r' }");
+  EXPECT_EQ(unrestored("", {"a", "b", "a"}), "*/* a/* a/v b/* b/v");
+  EXPECT_EQ(unrestored("interval_ns: 1000000000", {}), "a/v b/v");
 }
 
 TEST_F(CopyChangeTest, NewVolumesWaitIfARepositoryHasTooManyToList) {

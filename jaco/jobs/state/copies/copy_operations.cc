@@ -1,5 +1,6 @@
 // Takes operations on volumes through their phases.
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -122,6 +123,27 @@ std::string WhyListingIsForeign(const JobTables& tables,
   }
   const std::string why = WhyBackupsAreForeign(tables, repository, owners);
   return why.empty() ? "" : "the location is in use: " + why;
+}
+
+bool IsUnlistedMark(const std::string& name) { return name.ends_with("/*"); }
+
+// Returns kUnlistedVolumes if the listing of an OPEN leaves out volumes. Also
+// returns "NAMESPACE/*" for each namespace, if the listing has them all. It has
+// if one occurs twice, because agents first list one backup of each.
+std::set<std::string> UnlistedMarksOf(const VolumeResult& listing) {
+  std::set<std::string> marks;
+  bool is_incomplete = false, has_all_namespaces = false;
+  for (const VolumeSnapshot& one : listing.snapshots()) {
+    if (one.has_volume()) {
+      has_all_namespaces |=
+          !marks.insert(one.volume().name_space() + "/*").second;
+    } else {
+      is_incomplete |= one.id().empty();
+    }
+  }
+  if (!is_incomplete || !has_all_namespaces) marks.clear();
+  if (is_incomplete) marks.insert(kUnlistedVolumes);
+  return marks;
 }
 
 // If the target is on the standby's node, the two nodes swap their roles.
@@ -413,17 +435,16 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
     }
     // A schedule says that the recovery is complete.
     auto& names = *repository.mutable_unrestored();
-    const auto unlisted = absl::c_find(names, kUnlistedVolumes);
-    if (unlisted != names.end() && repository.interval_ns() != 0)
-      names.erase(unlisted);
+    if (repository.interval_ns() != 0)
+      names.erase(std::remove_if(names.begin(), names.end(), IsUnlistedMark),
+                  names.end());
   }
   if (operation.kind() == COPY_KIND_OPEN &&
       StatusOf(known->statuses(), COPY_KIND_OPEN).success_unix_ms() == 0) {
-    std::set<std::string> names;
+    std::set<std::string> names = UnlistedMarksOf(operation.result());
     for (const VolumeSnapshot& one : operation.result().snapshots()) {
       if (one.has_volume() && tables_.copies().NamedLike(one.volume()).empty())
         names.insert(FullNameOf(one.volume()));
-      if (!one.has_volume() && one.id().empty()) names.insert(kUnlistedVolumes);
     }
     repository.mutable_unrestored()->Assign(names.begin(), names.end());
     *repository.mutable_backup_ids() = operation.result().changes().added();
