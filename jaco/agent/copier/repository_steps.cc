@@ -232,11 +232,17 @@ absl::Status CheckBackups(Worker& worker, Repository& repository) {
   auto all = repository.List();
   if (!all.ok()) return all.status();
   const jobs::BackupRepository& row = worker.step().repository();
-  const absl::Status checked =
-      VerifyData(repository, *all, ReadDataOption(*all, row, WallClockMs()));
+  const DataToRead data = ChooseDataToRead(*all, row, WallClockMs());
+  absl::Status checked;
+  for (const std::string& option : data.options) {
+    if (checked.ok()) checked = VerifyData(repository, *all, option);
+  }
   worker.result().set_found_damage(
       absl::StrContains(checked.message(), "repository contains errors"));
   if (!checked.ok()) return checked;
+  // The servers learn from these whether all data has been read.
+  worker.result().set_bytes_done(data.bytes);
+  worker.result().set_bytes_total(data.bytes_total);
   all = repository.List();  // The check may have taken hours.
   if (!all.ok()) return all.status();
   *worker.result().mutable_changes() =

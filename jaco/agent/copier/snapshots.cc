@@ -1,5 +1,6 @@
 #include "jaco/agent/copier/snapshots.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdint>
 #include <iterator>
@@ -373,23 +374,37 @@ absl::StatusOr<Backup> ChooseBackup(const Backups& all,
   return found[0];
 }
 
-std::string ReadDataOption(const Backups& all,
-                           const jobs::BackupRepository& repository,
-                           int64_t now_ms) {
-  // Each day's check reads another part of the data, unless there is little.
+DataToRead ChooseDataToRead(const Backups& all,
+                            const jobs::BackupRepository& repository,
+                            int64_t now_ms) {
+  // Each day has another part of the data, unless there is little.
   constexpr int64_t kCheckParts = 7;
   constexpr uint64_t kFullCheckBytesMax = uint64_t{10} << 30;
+  constexpr int64_t kDayMs = Seconds(24 * 3600).milliseconds();
+  // The leader has dated the last check, maybe a day later than its node did.
+  constexpr int64_t kClockErrorMs = Seconds(300).milliseconds();
   std::set<std::string> seen;
   uint64_t bytes = 0;
   for (const Backup& backup : all) {
     if (seen.insert(backup.series).second) bytes += backup.snapshot.bytes();
   }
-  // Another part could pass, and so end the report of the damage.
-  if (bytes <= kFullCheckBytesMax || jobs::IsDamaged(repository))
-    return "--read-data";
-  const int64_t day = now_ms / Seconds(24 * 3600).milliseconds();
-  return absl::StrCat("--read-data-subset=", day % kCheckParts + 1, "/",
-                      kCheckParts);
+  const int64_t last_ms =
+      jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_PRUNE)
+          .success_unix_ms();
+  const int64_t today = now_ms / kDayMs;
+  const int64_t last_day = (last_ms - kClockErrorMs) / kDayMs;
+  const int64_t days = std::max<int64_t>(today - last_day, 1);
+  // After damage, another part could pass, and so end the report of it.
+  if (bytes <= kFullCheckBytesMax || jobs::IsDamaged(repository) ||
+      last_ms == 0 || last_day > today || days >= kCheckParts)
+    return {{"--read-data"}, bytes, bytes};
+  DataToRead data{.options = {},
+                  .bytes = bytes / kCheckParts * static_cast<uint64_t>(days),
+                  .bytes_total = bytes};
+  for (int64_t day = today - days + 1; day <= today; ++day)
+    data.options.push_back(absl::StrCat(
+        "--read-data-subset=", day % kCheckParts + 1, "/", kCheckParts));
+  return data;
 }
 
 std::vector<std::string> ExpiredSnapshots(Backups all,

@@ -66,10 +66,18 @@ absl::StatusOr<Backup> ChooseBackup(const Backups& all,
                                     const jobs::VolumeStep& step,
                                     const jobs::VolumeStep::Item& item);
 
-// Returns the option that tells `restic check` which data to read today.
-std::string ReadDataOption(const Backups& all,
-                           const jobs::BackupRepository& repository,
-                           int64_t now_ms);
+// The data that a check reads.
+struct DataToRead {
+  std::vector<std::string> options;  // Each needs a run of `restic check`.
+  // These two are estimates, which are equal only if all data is read.
+  uint64_t bytes = 0;
+  uint64_t bytes_total = 0;
+};
+// Returns all data, or the parts that complete a read of all data within the
+// last seven days, given that the last successful check has done the same.
+DataToRead ChooseDataToRead(const Backups& all,
+                            const jobs::BackupRepository& repository,
+                            int64_t now_ms);
 
 // Returns the IDs of the snapshots that no series keeps, and of unused drafts.
 std::vector<std::string> ExpiredSnapshots(Backups all,

@@ -73,16 +73,29 @@ TEST_F(SnapshotsTest, RestoresOnlyFinishedBackupsOfTheSameName) {
   }
 }
 
-TEST_F(SnapshotsTest, ALargeRepositoryIsReadInPartsUnlessItIsDamaged) {
+TEST_F(SnapshotsTest, ALargeRepositoryIsReadInPartsAndNoneIsSkipped) {
+  constexpr int64_t kDayMs = kNowMs / 2;
+  constexpr int64_t kNoonMs = 70 * kDayMs + kDayMs / 2;
   Add('1', 1, VolumeTags("a", "db"));
   Backups all = All();
-  EXPECT_EQ(ReadDataOption(all, policy_, kNowMs), "--read-data");
-  all[0].snapshot.set_bytes(uint64_t{11} << 30);
-  EXPECT_EQ(ReadDataOption(all, policy_, kNowMs), "--read-data-subset=3/7");
   jobs::CopyStatus& check = *policy_.add_statuses();
   check.set_kind(jobs::COPY_KIND_PRUNE);
+  const auto after_check_at = [&](int64_t unix_ms) {
+    check.set_success_unix_ms(unix_ms);
+    const DataToRead data = ChooseDataToRead(all, policy_, kNoonMs);
+    EXPECT_EQ(data.bytes == data.bytes_total, data.options[0] == "--read-data");
+    return absl::StrJoin(data.options, " ");
+  };
+  EXPECT_EQ(after_check_at(kNoonMs - kDayMs), "--read-data");
+  all[0].snapshot.set_bytes(uint64_t{11} << 30);
+  EXPECT_EQ(after_check_at(kNoonMs - kDayMs), "--read-data-subset=1/7");
+  for (const int64_t last_ms : {kNoonMs - 2 * kDayMs, 69 * kDayMs + 1000})
+    EXPECT_EQ(after_check_at(last_ms),
+              "--read-data-subset=7/7 --read-data-subset=1/7");
+  for (const int64_t last_ms : {int64_t{0}, 63 * kDayMs, kNoonMs + kDayMs})
+    EXPECT_EQ(after_check_at(last_ms), "--read-data");
   check.set_is_damaged(true);
-  EXPECT_EQ(ReadDataOption(all, policy_, kNowMs), "--read-data");
+  EXPECT_EQ(after_check_at(kNoonMs - kDayMs), "--read-data");
 }
 
 TEST_F(SnapshotsTest, ALongListHasTheNewestOfEachVolumeInTheNamespace) {

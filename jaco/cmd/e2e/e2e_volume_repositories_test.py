@@ -153,6 +153,32 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     corrupt(trees, 20)
     self.assertIn(trees.name[:8],
                   self.volume('repository', 'check', 'main', code=1))
+    self.assertIn('(may be lost)', self.volume('status'))
+    self.assertIn('missing or corrupt', self.volume('status', 'rows'))
+    wait('the warning', lambda: 'has backups that may be lost' in
+         self.node.jaco('doctor').stdout)
+
+  def test_a_requested_check_reads_all_of_a_large_repository(self):
+    self.begin()
+    repository = self.files / 'repository'
+    self.restic(repository, 'init')
+    large = self.files / 'large'
+    pack = None
+    # The first byte of its name puts a pack into the seventh of one day.
+    while not pack or int(pack.name[:2], 16) % 7 == time.time() // 86400 % 7:
+      large.write_bytes(os.urandom(
+          (pack.stat().st_size if pack else 0) + (1 << 16)))
+      self.restic(repository, 'backup', large, '--tag=jaco-volume',
+                  label_tag('large', str(uuid.uuid4()), size=11 << 30))
+      pack = packs_by_size(repository)[-1]
+    added = self.add_repository(repository)
+    self.volume('repository', 'check', 'main')
+    checked = self.volume('repository', 'list')
+    corrupt(pack, 1000)
+    self.assertIn(pack.name[:8],
+                  self.volume('repository', 'check', 'main', code=1))
+    self.assertRegex(added, 'All data read: +never')
+    self.assertRegex(checked, r'All data read: +\S+ ago')
 
   def test_no_backup_uses_a_pack_that_a_check_has_found_corrupt(self):
     repository = self.begin_with_large_file()

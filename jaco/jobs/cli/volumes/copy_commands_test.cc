@@ -50,15 +50,14 @@ TEST_F(CopyCommandsTest, RestoringAllFailsIfALaterPageDoes) {
 }
 
 TEST_F(CopyCommandsTest, RestoringAllFailsUnlessEveryNamespaceIsKnown) {
-  On("GET /v1/namespaces", {"[{'Name':'default'}]"});
+  On("GET /v1/namespaces?namespace=%2A", {"[{'Name':'default'}]"});
   On("GET /v1/volumes/operations?namespace=default", {"[]"});
   On("PUT /v1/volumes/operations?namespace=default",
      {"{'Operations':[{'Phase':'done'}]}"});
-  On(kStart, {"{'Operations':[{'Phase':'done'}]}"});
-  On("GET /v1/namespace/default", {"{}"});
   On("GET /v1/namespace/default?namespace=%2A", {"{}"});
   const auto restore = [this](const std::string& unrestored) {
-    On("GET /v1/volumes/repositories", {"[{'Unrestored':" + unrestored + "}]"});
+    On("GET /v1/volumes/repositories?namespace=%2A",
+       {"[{'Unrestored':" + unrestored + "}]"});
     return Run({"volume", "restore", "--all", "--namespace=*"});
   };
   EXPECT_EQ(restore("['*/*','default/*']"), 0) << err_.str();
@@ -71,6 +70,14 @@ TEST_F(CopyCommandsTest, TheListDatesFoundCopies) {
      {"[{'Name':'db','Copy':'found','UseTime':1750000000000000000}]"});
   EXPECT_EQ(Run({"volume", "list"}), 0) << err_.str();
   EXPECT_THAT(out_.str(), testing::ContainsRegex("db .*2025-06.* or later"));
+}
+
+TEST_F(CopyCommandsTest, ARepositoryClaimsNoMoreThanItsChecksHaveRead) {
+  On("GET /v1/volumes/repositories",
+     {"[{'Statuses':[{'Kind':'prune','Partial':true,"
+      "'SuccessTime':1750000000000000000}]}]"});
+  EXPECT_EQ(Run({"volume", "repository", "list"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("in parts since 2025-06-08T15:06:40Z"));
 }
 
 TEST_F(CopyCommandsTest, APartialResultIsAFailure) {

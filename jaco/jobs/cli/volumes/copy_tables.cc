@@ -55,6 +55,8 @@ void AddCopyStatusRows(const cmd::Json& object, cmd::Rows& rows) {
   for (const cmd::Json& status : object["Statuses"].Items()) {
     std::string text = cmd::Ago(status["SuccessTime"], absl::Now());
     if (text.empty()) text = "never";
+    if (status["Damaged"].IsTrue())
+      text += "; the repository has missing or corrupt data";
     if (status["FailureTime"].Nanoseconds() != 0)
       absl::StrAppend(&text, "; failed ",
                       cmd::Ago(status["FailureTime"], absl::Now()), ": ",
@@ -65,15 +67,17 @@ void AddCopyStatusRows(const cmd::Json& object, cmd::Rows& rows) {
 
 std::string LastBackupOf(const cmd::Json& copy) {
   cmd::Json newest;
-  bool fails = false;
+  bool fails = false, is_damaged = false;
   for (const cmd::Json& status : copy["Statuses"].Items()) {
     if (status["Kind"].Text() != "backup") continue;
     fails = fails || status["FailureTime"].Nanoseconds() != 0;
-    if (status["SuccessTime"].Nanoseconds() > newest.Nanoseconds())
-      newest = status["SuccessTime"];
+    if (status["SuccessTime"].Nanoseconds() <= newest.Nanoseconds()) continue;
+    newest = status["SuccessTime"];
+    is_damaged = status["Damaged"].IsTrue();
   }
   const char* none = WasCopyRestored(copy) ? "none since restore" : "never";
   return absl::StrCat(newest.IsNull() ? none : cmd::Ago(newest, absl::Now()),
+                      is_damaged ? " (may be lost)" : "",
                       fails ? " (failing)" : "");
 }
 

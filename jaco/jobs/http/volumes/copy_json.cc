@@ -30,16 +30,25 @@ using job_body::Members;
 constexpr Duration kDefaultBackupInterval = Seconds(24 * 3600);
 constexpr uint64_t kKeptBackupsMax = 100'000;
 
-json::array CopyStatusesValue(const CopyStatuses& statuses) {
+json::array CopyStatusesValue(const JobTables& tables,
+                              const CopyStatuses& statuses) {
   json::array list;
   for (const CopyStatus& one : statuses) {
-    list.push_back(
-        json::object{{"Kind", KindName(one.kind())},
-                     {"Repository", one.repository()},
-                     {"SuccessTime", UnixNanos(one.success_unix_ms())},
-                     {"FailureTime", UnixNanos(one.failure_unix_ms())},
-                     {"Error", one.error()},
-                     {"Damaged", one.is_damaged()}});
+    const BackupRepository* target = tables.FindRepository(one.repository());
+    const bool may_be_lost =
+        target != nullptr && IsDamaged(*target) && one.success_unix_ms() != 0;
+    json::object object{{"Kind", KindName(one.kind())},
+                        {"Repository", one.repository()},
+                        {"SuccessTime", UnixNanos(one.success_unix_ms())},
+                        {"FailureTime", UnixNanos(one.failure_unix_ms())},
+                        {"Error", one.error()},
+                        {"Damaged", one.is_damaged() || may_be_lost}};
+    if (may_be_lost && one.error().empty())
+      object["Error"] =
+          "the repository has missing or corrupt data, so backups may be lost";
+    if (one.kind() == COPY_KIND_PRUNE && one.is_partial())
+      object["Partial"] = true;
+    list.push_back(std::move(object));
   }
   return list;
 }
@@ -249,7 +258,7 @@ std::string EncodeCopy(const JobTables& tables, const Volume& copy) {
   object["DataTime"] = UnixNanos(copy.data_unix_ms());
   object["UseTime"] = UnixNanos(UseTimeOf(copy));
   object["ExpireTime"] = UnixNanos(copy.expire_unix_ms());
-  object["Statuses"] = CopyStatusesValue(copy.statuses());
+  object["Statuses"] = CopyStatusesValue(tables, copy.statuses());
   object["Standby"] = nullptr;
   if (copy.has_standby()) {
     object["Standby"] =
@@ -298,7 +307,7 @@ std::string EncodeRepository(const JobTables& tables,
       {"KeepDaily", repository.keep_daily()},
       {"KeepWeekly", repository.keep_weekly()},
       {"KeepMonthly", repository.keep_monthly()},
-      {"Statuses", CopyStatusesValue(repository.statuses())},
+      {"Statuses", CopyStatusesValue(tables, repository.statuses())},
       {"Unrestored", TextsValue(repository.unrestored())}});
 }
 

@@ -335,6 +335,17 @@ TEST_F(CopyRoutesTest, AServerIsTheFirstToGetThePassphraseOfARepository) {
   EXPECT_EQ(opener("node:b"), "b");
 }
 
+TEST_F(CopyRoutesTest, ARepositorySaysThatItsCheckHasReadOnlyAPart) {
+  const auto is_partial = HasSubstr(R"("Partial":true)");
+  for (const std::string flag : {"true", "false"}) {
+    PutRow(BackupRepository(),
+           "name: 'r' statuses { kind: COPY_KIND_PRUNE is_partial: " + flag +
+               " }");
+    EXPECT_EQ(testing::Value(Get("/v1/volumes/repositories").body, is_partial),
+              flag == "true");
+  }
+}
+
 TEST_F(CopyRoutesTest, TheServersChooseTheNodeThatReadsARepository) {
   for (const char* kind : {"list", "check"})
     EXPECT_THAT(Start(kind, "", R"(,"Node":"a")"),

@@ -186,6 +186,12 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
   repository.clear_unrestored();
   repository.clear_undo();
   if (operation.kind() != COPY_KIND_PRUNE) repository.clear_backup_ids();
+  // An agent reads all data if there was no earlier check, and a requested
+  // check must do so.
+  for (CopyStatus& status : *repository.mutable_statuses()) {
+    if (status.kind() == COPY_KIND_PRUNE && !operation.scheduled())
+      status.clear_success_unix_ms();
+  }
   // Without secrets, the step fails on the node.
   const auto keys = BackupKeysOf(node_);
   repository.set_secrets(

@@ -496,6 +496,18 @@ TEST_F(LostBackupsTest, AFailedBackupCountsIfItIsStored) {
   EXPECT_TRUE(Prunes("4321"));
 }
 
+TEST_F(CopyChangeTest, ACheckRecordsWhetherItHasReadAllData) {
+  Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
+  for (const int bytes : {1, 7}) {
+    ASSERT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
+    FinishStep(absl::StrCat("bytes_total: 7 bytes_done: ", bytes));
+    FinishStep("is_final: true");
+    EXPECT_EQ(StatusOf(tables.FindRepository("r")->statuses(), COPY_KIND_PRUNE)
+                  .is_partial(),
+              bytes < 7);
+  }
+}
+
 TEST_F(LostBackupsTest, DamageThatABackupFindsStaysUntilACheckPasses) {
   const auto check_error = [&] {
     return StatusOf(tables.FindRepository("r")->statuses(), COPY_KIND_PRUNE)

@@ -149,6 +149,8 @@ void CopyChange::OnChecked(VolumeOperation operation) {
   if (!error.empty() && !operation.accepts_loss())
     return Fail(std::move(operation), error);
   ChangeBackupIds(operation.repository(), operation.result().changes());
+  operation.set_is_partial(operation.result().bytes_done() <
+                           operation.result().bytes_total());
   operation.set_phase(VolumeOperation::PHASE_FINISHING);
   Save(std::move(operation));
 }
