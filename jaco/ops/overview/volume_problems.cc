@@ -38,11 +38,23 @@ struct CopyRoutine {
   std::string error;
 };
 
-// Leaves out the errors that operators cause.
+// Leaves out the errors that operators cause, unless they have replaced the
+// report of damage.
 std::string FailureOfCopy(const jobs::CopyStatus& status) {
   const std::string& error = status.error();
-  return error == "cancelled" || error.starts_with("interrupted by") ? ""
-                                                                     : error;
+  if (error != "cancelled" && !error.starts_with("interrupted by"))
+    return error;
+  return status.is_damaged()
+             ? error + "; the repository still has missing or corrupt data"
+             : "";
+}
+
+// Returns true if a backup may need data that is known to be missing or
+// corrupt. Agents read in full the backups that begin after such a finding.
+bool IsSuspect(const jobs::BackupRepository& repository, int64_t backup_ms) {
+  const jobs::CopyStatus& check =
+      jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_PRUNE);
+  return check.is_damaged() && backup_ms <= check.failure_unix_ms();
 }
 
 class VolumeAssessor {
@@ -252,6 +264,19 @@ class VolumeAssessor {
     Add(std::move(problem));
   }
 
+  // The servers do not know which backups need the faulty data.
+  void WarnOfDamage(const jobs::Volume& volume, const std::string& repository) {
+    Problem problem =
+        About(volume, "volume_backup",
+              "backup --repository " + jobs::WordForShell(repository),
+              absl::StrCat("has backups that may be lost, because repository ",
+                           repository, " has missing or corrupt data"));
+    problem.next +=
+        " makes a backup that is read in full; an operator must repair the "
+        "repository";
+    Add(std::move(problem));
+  }
+
   void NoteStandbyInSameZone(const jobs::Volume& volume) {
     const absl::string_view zone =
         jobs::ZoneOf(tables_.FindHost(volume.host_id()));
@@ -285,7 +310,10 @@ class VolumeAssessor {
       const CopyRoutine backups = BackupsOf(volume, repository);
       Judge(backups, About(volume, "volume_backup",
                            "backup --repository " + jobs::WordForShell(name)));
-      if (IsElsewhere(repository, volume))
+      if (backups.success_ms != 0 && jobs::IsDamaged(repository))
+        WarnOfDamage(volume, name);
+      if (IsElsewhere(repository, volume) &&
+          !IsSuspect(repository, backups.success_ms))
         count(backups.success_ms, backups.interval_ns);
     }
     if (volume.has_standby()) {

@@ -168,6 +168,30 @@ TEST_F(VolumeSafetyTest, OnlyARecentCopyElsewhereProtects) {
   EXPECT_EQ(JobText(), "healthy");
 }
 
+TEST_F(VolumeSafetyTest, ABackupInACorruptRepositoryDoesNotProtect) {
+  Put(Success("BACKUP", "repository: 'r'"));
+  for (const char* error : {"pack 1", "cancelled"}) {
+    PutRepository(
+        "location: 's3:x'" +
+        Success("PRUNE", absl::StrCat("is_damaged: true error: '", error,
+                                      "' failure_unix_ms: ", now_ms + 1)));
+    EXPECT_EQ(Codes(),
+              "warning volume_backup;warning backup_repository;"
+              "note volume_unprotected;");
+    EXPECT_TRUE(AssessVolumeSafety(tables, now_ms).copied.empty());
+  }
+  now_ms += kHourMs;
+  Put(Success("BACKUP", "repository: 'r'"));
+  EXPECT_EQ(Codes(), "warning volume_backup;warning backup_repository;");
+}
+
+TEST_F(VolumeSafetyTest, ReportsAnOverdueCheck) {
+  PutRepository("location: 's3:x'" + Success("PRUNE"));
+  now_ms += 49 * kHourMs;
+  Put(Success("BACKUP", "repository: 'r'"));
+  EXPECT_EQ(Codes(), "broken backup_repository;");
+}
+
 TEST_F(VolumeSafetyTest, VolumesThatAreCopiedInPartsShareAWarning) {
   PutRepository("location: 's3:x'");
   const std::string status =
