@@ -51,9 +51,7 @@ TEST_F(CopyCommandsTest, RestoringAllFailsIfALaterPageDoes) {
 
 TEST_F(CopyCommandsTest, RestoringAllFailsUnlessEveryNamespaceIsKnown) {
   On("GET /v1/namespaces?namespace=%2A", {"[{'Name':'default'}]"});
-  On("GET /v1/volumes/operations?namespace=default", {"[]"});
-  On("PUT /v1/volumes/operations?namespace=default",
-     {"{'Operations':[{'Phase':'done'}]}"});
+  On(kStart, {"{'Operations':[{'Phase':'done'}]}"});
   On("GET /v1/namespace/default?namespace=%2A", {"{}"});
   const auto restore = [this](const std::string& unrestored) {
     On("GET /v1/volumes/repositories?namespace=%2A",
