@@ -85,8 +85,6 @@ std::set<std::string> UnrestoredNamespaces(JobClient& client,
 bool PrepareFullRestore(JobClient& client, const CopyOptions& options,
                         OperationRunner& runner) {
   for (const std::string& name : UnrestoredNamespaces(client, options)) {
-    if (name == (client.name_space().empty() ? "default" : client.name_space()))
-      continue;
     if (name == "*") {
       if (client.spans_namespaces())
         runner.Fail(ErrorCode::kTooLarge,
@@ -96,6 +94,8 @@ bool PrepareFullRestore(JobClient& client, const CopyOptions& options,
                     "and restore each");
       continue;
     }
+    if (name == (client.name_space().empty() ? "default" : client.name_space()))
+      continue;
     if (!client.spans_namespaces()) {
       runner.Note(absl::StrCat(
           "Namespace ", name,
