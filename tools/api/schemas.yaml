@@ -211,7 +211,8 @@ schemas:
     {Restricted: 'bool?', Domains: 'Names?', Ports: 'Names?', NodePools: 'Names?', UploadBytes: 'int?',
      HostNetwork: 'bool?'}
   Namespace: {Name: text, Description: 'text?', Meta: 'Items?', Grants: 'Grants?'}
-  CopyStatus: {Kind: text, Repository: text, SuccessTime: int, FailureTime: int, Error: text, Damaged: bool}
+  CopyStatus: {Kind: text, Repository: text, SuccessTime: int, FailureTime: int, Error: text, Damaged: bool,
+               Partial: 'bool?'}
   VolumeCopy:
     {ID: text, Name: text, Namespace: text, NodeID: text, HostPath: text, Copy: text, OriginID: text,
      Missing: bool, DataTime: int, UseTime: int, ExpireTime: int, Standby: 'any?', Statuses: [CopyStatus],
@@ -219,14 +220,15 @@ schemas:
   VolumeOperationRequest:
     {Kind: text, Volume: 'text?', Node: 'text?', Repository: 'text?', Listing: 'text?', Backup: 'text?',
      Name: 'text?', Interval: 'int?', All: 'bool?', Alone: 'bool?', 'Off': 'bool?', AcceptLoss: 'bool?',
-     After: 'int?'}
+     After: 'int?', Paged: 'bool?'}
   VolumeBackups: [{ID: text, Time: int, Name: text, Namespace: text, NodeName: text, Bytes: int,
                    RestoredFrom: text, RestoredFromTime: int}]
   VolumeOperation:
     {ID: text, Kind: text, Phase: text, Namespace: text, NodeID: text, NodeName: text, PeerName: text,
      Items: [{Name: text, SourceID: text, TargetID: text, Backup: text}], Repository: text,
      Scheduled: bool, BytesDone: int, BytesTotal: int, Pause: int, Error: text, Warning: text,
-     CreateIndex: int, CreateTime: int, ModifyTime: int, StopTime: int, Backups: 'VolumeBackups?'}
+     CreateIndex: int, CreateTime: int, ModifyTime: int, StopTime: int, Backups: 'VolumeBackups?',
+     More: 'bool?'}
   VolumeOperations: {Operations: [VolumeOperation], Notes: [text], Errors: [text]}
   RepositoryRequest:
     {Location: text, Passphrase: 'text?', AccessKeyID: 'text?', SecretAccessKey: 'text?', Region: 'text?',

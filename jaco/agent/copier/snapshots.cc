@@ -254,8 +254,9 @@ void AddPage(const Backups& all, const std::string& name_space,
   const Selection selection = SelectListed(page, all, has_more);
   for (const size_t i : selection.chosen)
     *result.add_snapshots() = all[i].snapshot;
-  if (has_more)
-    result.add_snapshots()->mutable_volume()->set_name(std::prev(next)->first);
+  if (!has_more) return;
+  result.add_snapshots();
+  result.set_next_page_start(std::prev(next)->first);
 }
 
 // Keeps the newest backup of each series in its last `count` periods that have
@@ -330,9 +331,8 @@ std::string MessageOfLine(absl::string_view line) {
 
 void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result) {
-  if (step.items_size() == 1 && step.items(0).snapshot() == jobs::kListCursor)
-    return AddPage(all, step.name_space(), step.items(0).volume().name(),
-                   result);
+  if (!step.page_start().empty())
+    return AddPage(all, step.name_space(), step.page_start(), result);
   const Selection selection = SelectListed(RankListed(all, step), all);
   if (selection.omits_series && step.kind() == jobs::COPY_KIND_LIST &&
       step.items().empty())

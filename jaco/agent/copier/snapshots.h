@@ -53,11 +53,11 @@ std::string JsonField(absl::string_view json, const char* key);
 std::string MessageOfLine(absl::string_view line);
 
 // Adds the backups that a LIST or an OPEN asks for to `result`. If some volume
-// gets no place at all, the last entry has no ID.
+// gets no place at all, the last entry is empty.
 //
 // A namespace with too many volumes is listed in pages, in the order of their
-// names. That last entry then has the name for the next page's kListCursor. A
-// later page also has one backup of an earlier volume of each of its nodes.
+// names. A later page also has one backup of an earlier volume of each of its
+// nodes.
 void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result);
 

@@ -12,7 +12,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/model/volume.pb.h"
 #include "jaco/jobs/model/volume_copies.h"
 
@@ -153,7 +152,6 @@ TEST_F(SnapshotsTest, PagesHaveEveryVolumeOfANamespace) {
     Backups all = All();
     for (Backup& one : all)
       one.snapshot.mutable_volume()->set_host_id(std::string(label_bytes, 'h'));
-    step_.clear_items();
     std::map<std::string, int> newest;
     std::string start;
     do {
@@ -168,10 +166,8 @@ TEST_F(SnapshotsTest, PagesHaveEveryVolumeOfANamespace) {
                                         : newest[one.volume().name()]);
       }
       EXPECT_EQ(earlier, start.empty() ? 0 : 1);
-      start = jobs::NextPageStartOf(page);
-      step_.clear_items();
-      step_.add_items()->mutable_volume()->set_name(start);
-      step_.mutable_items(0)->set_snapshot(std::string(jobs::kListCursor));
+      start = page.result().next_page_start();
+      step_.set_page_start(start);
     } while (!start.empty());
     EXPECT_EQ(newest.size(), 1200);
     EXPECT_THAT(newest, ::testing::Each(::testing::Pair(::testing::_, 2)));
@@ -187,7 +183,7 @@ TEST_F(SnapshotsTest, ANameWithTooManySeriesDoesNotHideTheNext) {
   jobs::VolumeOperation page;
   AddListed(All(), step_, *page.mutable_result());
   EXPECT_EQ(page.result().snapshots_size(), jobs::kSnapshotsMax);
-  EXPECT_EQ(jobs::NextPageStartOf(page), "logs");
+  EXPECT_EQ(page.result().next_page_start(), "logs");
 }
 
 TEST_F(SnapshotsTest, KeepsWhatAnySeriesNeeds) {

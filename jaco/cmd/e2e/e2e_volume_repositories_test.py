@@ -19,6 +19,7 @@ from unittest import mock
 from e2e_volume_tools import VolumeCopyCase, descendants, describe
 from harness.commands import run, succeeds
 from harness.main import main
+from harness.restic import make_repository
 from harness.server import agent_in
 from harness.wait import wait
 
@@ -58,7 +59,7 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     (self.files / directory).mkdir()
     (self.files / directory / 'text').write_text('kept')
     repository = self.files / 'repository'
-    self.restic(repository, 'init')
+    make_repository(repository, self.key.read_text().strip())
     # A restore skips the volumes that are on every node, which saves time.
     tags = [label_tag(f'm{i}', directory, per_node=True) for i in range(600)]
     with contextlib.chdir(self.files):
@@ -161,7 +162,7 @@ class VolumeRepositoriesTest(VolumeCopyCase):
   def test_a_requested_check_reads_all_of_a_large_repository(self):
     self.begin()
     repository = self.files / 'repository'
-    self.restic(repository, 'init')
+    make_repository(repository, self.key.read_text().strip())
     large = self.files / 'large'
     pack = None
     # The first byte of its name puts a pack into the seventh of one day.

@@ -55,18 +55,4 @@ std::optional<RestoreSource> RestoreSourceOf(const Volume& copy) {
   return event == nullptr ? std::nullopt : ParseRestoreEvent(event->message());
 }
 
-std::string PageStartOf(const VolumeOperation& listing) {
-  return listing.kind() == COPY_KIND_LIST && listing.items_size() == 1 &&
-                 listing.items(0).snapshot() == kListCursor
-             ? listing.items(0).name()
-             : "";
-}
-
-std::string NextPageStartOf(const VolumeOperation& listing) {
-  const auto& entries = listing.result().snapshots();
-  return !entries.empty() && entries.rbegin()->id().empty()
-             ? entries.rbegin()->volume().name()
-             : "";
-}
-
 }  // namespace jaco::jobs

@@ -1,6 +1,5 @@
 // The event in a volume's history that says which backup its data came from.
-// The volume's later backups keep this event in their labels. Also the cursor
-// with which a restore pages through the backups.
+// The volume's later backups keep this event in their labels.
 
 #ifndef JACO_JOBS_MODEL_RESTORE_EVENT_H_
 #define JACO_JOBS_MODEL_RESTORE_EVENT_H_
@@ -17,11 +16,6 @@ namespace jaco::jobs {
 // The message of the event with which an import replaces a volume's data.
 inline constexpr char kImportedEvent[] = "Imported";
 
-// In place of a backup's ID in the only item of a LIST, asks for the volumes
-// whose names follow the item's. It has one digit more than an ID.
-inline constexpr absl::string_view kListCursor =
-    "00000000000000000000000000000000000000000000000000000000000000000";
-
 struct RestoreSource {
   std::string backup_id;  // The first eight digits.
   int64_t unix_ms = 0;    // The time of that backup, in whole seconds.
@@ -36,11 +30,6 @@ std::optional<RestoreSource> ParseRestoreEvent(absl::string_view message);
 const VolumeEvent* LastRestoreOf(const Volume& copy);
 // Returns the backup that this event names.
 std::optional<RestoreSource> RestoreSourceOf(const Volume& copy);
-
-// Returns the name after which a LIST begins, or "" for a first page.
-std::string PageStartOf(const VolumeOperation& listing);
-// Returns the name after which the next page begins, or "" if there is none.
-std::string NextPageStartOf(const VolumeOperation& listing);
 
 }  // namespace jaco::jobs
 

@@ -88,7 +88,7 @@ void AddBackups(const JobTables& tables, const VolumeOperation& operation,
                      {"RestoredFromTime", UnixNanos(source.unix_ms)}});
   }
   object["Backups"] = std::move(list);
-  if (!NextPageStartOf(operation).empty()) object["More"] = true;
+  if (!operation.result().next_page_start().empty()) object["More"] = true;
 }
 
 json::object OperationValue(const JobTables& tables,
@@ -96,7 +96,6 @@ json::object OperationValue(const JobTables& tables,
                             ShownBackups shown) {
   json::array items;
   for (const VolumeOperation::Item& item : operation.items()) {
-    if (!PageStartOf(operation).empty()) break;  // A cursor is no volume.
     items.push_back(json::object{{"Name", item.name()},
                                  {"SourceID", item.source_id()},
                                  {"TargetID", item.target_id()},

@@ -14,7 +14,6 @@
 #include "jaco/jobs/http/volumes/copy_planner.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/grants.h"
-#include "jaco/jobs/model/restore_event.h"
 #include "jaco/jobs/scheduler/volume_moves.h"
 #include "jaco/jobs/service/copies/copy_schedule.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
@@ -365,9 +364,6 @@ absl::Status CopyPlanner::Check() {
 // together, so the list covers the namespace.
 absl::Status CopyPlanner::List() {
   if (request_.paged && !request_.listing.empty()) return ListNextPage();
-  if (request_.backup == kListCursor)
-    return MakeError(ErrorCode::kValidationFailed,
-                     "the ID of a backup has at most 64 digits");
   if (absl::Status status = AddRepositoryStart(COPY_KIND_LIST); !status.ok())
     return status;
   VolumeStart& start = *plan_.steps.back().command.mutable_start();
@@ -388,7 +384,7 @@ absl::Status CopyPlanner::List() {
 absl::Status CopyPlanner::ListNextPage() {
   const auto previous = FindListing();
   if (!previous.ok()) return previous.status();
-  const std::string start = NextPageStartOf(**previous);
+  const std::string start = (*previous)->result().next_page_start();
   if (start.empty() || (*previous)->repository() != repository_)
     return MakeError(
         ErrorCode::kValidationFailed,
@@ -396,9 +392,7 @@ absl::Status CopyPlanner::ListNextPage() {
                      " has no further page in repository ", repository_));
   if (absl::Status status = AddRepositoryStart(COPY_KIND_LIST); !status.ok())
     return status;
-  auto& cursor = *plan_.steps.back().command.mutable_start()->add_items();
-  cursor.mutable_volume()->set_name(start);
-  cursor.set_snapshot(std::string(kListCursor));
+  plan_.steps.back().command.mutable_start()->set_page_start(start);
   return absl::OkStatus();
 }
 

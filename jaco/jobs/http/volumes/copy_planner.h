@@ -81,7 +81,6 @@ class CopyPlanner {
   absl::Status Restore();
   absl::StatusOr<const VolumeOperation*> FindListing() const;
   absl::Status FindBackups();
-  bool LacksVolumes(const VolumeOperation& listing) const;
   absl::StatusOr<Restored> ChooseBackup() const;
   const VolumeSnapshot* BackupBeside(const VolumeSnapshot& first,
                                      const std::string& name, bool exact) const;

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/app/testing/route_fixture.h"
 #include "jaco/base/error.h"
-#include "jaco/jobs/model/restore_event.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::jobs::http {
@@ -24,7 +23,6 @@ class CopyRoutesTest : public net::JobRoutesTest {
  protected:
   static constexpr char kOperations[] = "/v1/volumes/operations";
   static constexpr char kRepository[] = "/v1/volumes/repository/r";
-  static inline const std::string kCursor{kListCursor};
 
   CopyRoutesTest() {
     for (const std::string name : {"a", "b", "c"}) {
@@ -68,8 +66,7 @@ class CopyRoutesTest : public net::JobRoutesTest {
   // The page begins after "db".
   void AddLaterPage(const std::string& backups) {
     AddListing(backups);
-    PutRow(*jobs_.rows.FindOperation("list"),
-           "items { name: 'db' snapshot: '" + kCursor + "' }");
+    PutRow(*jobs_.rows.FindOperation("list"), "page_start: 'db'");
   }
 
   void Grant(uint64_t granted, const char* name_space = "default") {
@@ -509,29 +506,22 @@ TEST_F(CopyRoutesTest, OnlyAClientThatPagesMayGetAPartOfTheVolumes) {
                             "}"))
         .Said();
   };
-  AddListing(Saved("1", "db", "a") + "snapshots { volume { name: 'db' } }");
+  AddListing(Saved("1", "db", "a") + "snapshots {} next_page_start: 'db'");
   EXPECT_THAT(Get("/v1/volumes/operation/list").body,
               AllOf(HasSubstr(R"("More":true)"), is_incomplete));
   EXPECT_THAT(restore_all(kPaged), Not(is_incomplete));
   EXPECT_THAT(restore_all(R"(,"All":true)"), is_incomplete);
   EXPECT_THAT(restore_all(R"(,"Volume":"web")"), is_incomplete);
-  EXPECT_THAT(Start("list", "", kPaged),
-              AllOf(HasSubstr(R"(name: "db")"), HasSubstr(kCursor)));
-  // The agent knows no pages.
+  EXPECT_THAT(Start("list", "", kPaged), HasSubstr(R"(page_start: "db")"));
   AddListing(Saved("1", "db", "a") + "snapshots {}");
   EXPECT_THAT(restore_all(kPaged), is_incomplete);
   EXPECT_THAT(Start("list", "", kPaged), HasSubstr("no further page"));
-  AddLaterPage(Saved("1", "db", "a"));
-  EXPECT_THAT(restore_all(kPaged), is_incomplete);
 }
 
-TEST_F(CopyRoutesTest, AClientNeitherSeesNorChoosesTheCursor) {
+TEST_F(CopyRoutesTest, AClientDoesNotSeeTheStartOfAPage) {
   AddLaterPage(Saved("1", "web", "a"));
   EXPECT_THAT(Get("/v1/volumes/operation/list").body,
               Not(HasSubstr(R"("db")")));
-  EXPECT_THAT(Start("list", "db",
-                    absl::StrCat(R"(,"Backup":")", kCursor, "\"").c_str()),
-              HasSubstr("400 "));
 }
 
 TEST_F(CopyRoutesTest, ALaterPageJoinsTheVolumesOfItsFormerNode) {

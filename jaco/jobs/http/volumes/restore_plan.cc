@@ -130,36 +130,27 @@ absl::StatusOr<const VolumeOperation*> CopyPlanner::FindListing() const {
   return listing;
 }
 
-// Returns true if there are volumes that the client will not get on any page.
-bool CopyPlanner::LacksVolumes(const VolumeOperation& listing) const {
-  if (is_listing_incomplete_)
-    return !request_.paged || NextPageStartOf(listing) <= page_start_;
-  // An agent that knows no pages takes the cursor for the name to list.
-  return !page_start_.empty() &&
-         absl::c_none_of(backups_, [this](const VolumeSnapshot* one) {
-           return one->volume().name() > page_start_;
-         });
-}
-
 // The settings of a new volume come from the repository, never from the client.
 absl::Status CopyPlanner::FindBackups() {
   const auto found = FindListing();
   if (!found.ok()) return found.status();
   const VolumeOperation& listing = **found;
   repository_ = listing.repository();
-  page_start_ = PageStartOf(listing);
+  page_start_ = listing.page_start();
   for (const VolumeSnapshot& one : listing.result().snapshots()) {
     if (one.volume().name_space() == request_.name_space)
       backups_.push_back(&one);
     is_listing_incomplete_ |= one.id().empty();
   }
-  if (request_.all && LacksVolumes(listing))
+  const bool continues =
+      request_.paged && listing.result().next_page_start() > page_start_;
+  if (request_.all && is_listing_incomplete_ && !continues)
     plan_.errors.push_back(MakeError(
         ErrorCode::kTooLarge,
         absl::StrCat("the list of backups is incomplete, because repository ",
                      repository_, " has too many volumes of namespace ",
                      request_.name_space,
-                     " for one listing; upgrade the client and the agents, or "
+                     " for one listing; ask for its pages, or "
                      "restore the rest by name with --alone")));
   // A later volume of the same name, which may be empty, has its own backups.
   const std::set<std::string> origins = OriginsInUse(tables_, backups_);

@@ -173,6 +173,7 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
   step.set_operation_id(operation.id());
   step.set_kind(operation.kind());
   step.set_name_space(operation.name_space());
+  step.set_page_start(operation.page_start());
   step.set_is_final(operation.phase() == VolumeOperation::PHASE_FINISHING);
   for (const auto& item : operation.items())
     *step.add_items() = StepItemOf(tables, operation, item);

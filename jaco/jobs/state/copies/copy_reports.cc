@@ -207,6 +207,7 @@ void CopyChange::Take(const std::string& host_id, const VolumeResult& result) {
   if (known == nullptr || known->host_id() != host_id ||
       result.error().size() > kEventBytesMax ||
       result.warning().size() > kEventBytesMax ||
+      result.next_page_start().size() > kEventBytesMax ||
       result.snapshots_size() > kSnapshotsMax ||
       result.changes().added_size() > kBackupIdsMax ||
       known->phase() != (result.is_final() ? VolumeOperation::PHASE_FINISHING

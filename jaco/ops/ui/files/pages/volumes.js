@@ -156,6 +156,7 @@ function repositoryRow(one) {
     lastOutcome(one, 'prune'), unrestored.map((full) => {
       const [Namespace, Name] = full.split('/');
       if (Namespace === '*') return h('div', {}, 'More than can be listed');
+      if (Name === '*') return h('div', {}, `Perhaps more of ${Namespace}`);
       return h('div', {}, volumeLink({Name, Namespace}));
     })
   ];
