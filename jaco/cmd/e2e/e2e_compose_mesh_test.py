@@ -147,7 +147,7 @@ class ComposeMeshTest(ContainersTest):
     self.assertIn('is not served', apply(proxy))
     self.assertFalse(is_served())
     other = 'image: "${REGISTRY}/busybox:1", scale: 0'
-    opening = 'opens a.test to everyone'
+    opening = 'make a.test reachable without'
     guarded = 'NETWORK_ACCESS=internal, VIRTUAL_HOST'
     self.assertNotIn(opening, apply(other, guarded))
     self.assertTrue(is_served())

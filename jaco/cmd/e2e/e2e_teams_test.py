@@ -371,7 +371,7 @@ class TeamsTest(ContainersTest):
             '/local/catalog $NOMAD_HOST_IP_http:8500/v1/catalog/services || :; '
             'sleep 1; done')))
     self.assertIn("these domains of the services' tags: app.test", output)
-    self.assertIn('opens app.test to everyone', output)
+    self.assertIn('make app.test reachable without', output)
     wait('the catalog through the route',
          lambda: 'Host(`app.test`)' in get('127.0.0.1', port, '/catalog'))
     self.assertNotIn('Routes', json.dumps(self.get('/v1/job/app')))

@@ -5,10 +5,8 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/compose/cli/binds/deploy.h"
@@ -18,6 +16,7 @@
 #include "jaco/compose/cli/job_inputs.h"
 #include "jaco/compose/cli/registry_auth.h"
 #include "jaco/compose/cli/revisions.h"
+#include "jaco/compose/cli/route_changes.h"
 #include "jaco/compose/cli/secret_store.h"
 #include "jaco/compose/cli/services/service_groups.h"
 #include "jaco/compose/cli/services/service_jobs.h"
@@ -79,59 +78,6 @@ int PrintPlanOfStack(jobs::cli::JobClient& client, const jobs::Job& job,
       jobs::cli::FormatDiff((*plan)["Diff"]), "\n",
       jobs::cli::FormatDryRunResult(*plan, jobs::cli::JobTerms(wanted)),
       jobs::cli::WhyUnplaced(unplaced, wanted, *hosts)));
-}
-
-// Returns the domain and path of each route, or of each that lets everyone
-// through to a service.
-std::set<std::pair<std::string, std::string>> RoutedPathsOf(
-    const cmd::Json& job, bool only_open = false) {
-  std::set<std::pair<std::string, std::string>> paths;
-  for (const cmd::Json& group : job["TaskGroups"].Items()) {
-    for (const cmd::Json& route : group["Routes"].Items()) {
-      const bool is_open = route["BasicAuth"].IsNull() &&
-                           route["Allow"].IsNull() &&
-                           route["Redirect"].IsNull();
-      if (is_open || !only_open)
-        paths.emplace(route["Domain"].Text(), route["Path"].Text());
-    }
-  }
-  return paths;
-}
-
-// Returns an error message if the project's own proxy would cost the stack a
-// route, and otherwise an empty string. A stopped stack keeps its routes too.
-std::string DescribeWithheldRoute(const ComposedJob& composed,
-                                  const cmd::Json& was,
-                                  const cmd::Json& wanted) {
-  const auto kept = RoutedPathsOf(wanted);
-  for (const auto& route : RoutedPathsOf(was)) {
-    const auto reason = composed.withheld_domains.find(route.first);
-    if (reason == composed.withheld_domains.end() || kept.contains(route))
-      continue;
-    return absl::StrCat("these files would stop serving ", route.first,
-                        route.second, ": ", reason->second,
-                        "; to keep the route, declare it in jaco.yaml; to drop "
-                        "it, set traefik.enable=false or remove VIRTUAL_HOST");
-  }
-  return "";
-}
-
-// Returns a warning if labels open a path that the stack has not had open.
-std::vector<std::string> DescribeOpenedRoutes(const ComposedJob& composed,
-                                              const cmd::Json& was,
-                                              const cmd::Json& wanted) {
-  const auto known = RoutedPathsOf(was, /*only_open=*/true);
-  std::set<std::string> opened;
-  for (const auto& route : RoutedPathsOf(wanted, /*only_open=*/true)) {
-    if (composed.label_domains.contains(route.first) && !known.contains(route))
-      opened.insert(route.first + route.second);
-  }
-  if (opened.empty()) return {};
-  return {absl::StrCat(
-      "this update opens ", absl::StrJoin(opened, ", "),
-      " to everyone who can reach the ingress, as labels or VIRTUAL_HOST ask; "
-      "if a former proxy kept clients out, declare the route and its guards "
-      "in jaco.yaml")};
 }
 
 }  // namespace

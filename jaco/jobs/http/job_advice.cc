@@ -95,10 +95,10 @@ void ApplyTags(const JobTables& tables, Job& job,
       "the ingress serves these domains of the services' tags: " +
       absl::StrJoin(domains, ", "));
   if (open_paths.empty()) return;
-  absl::StrAppend(&warnings.back(), "; that opens ",
-                  absl::StrJoin(open_paths, ", "),
-                  " to everyone who can reach it, even if a former proxy kept "
-                  "clients out");
+  warnings.push_back(absl::StrCat(
+      "the tags make ", absl::StrJoin(open_paths, ", "),
+      " reachable without a password or an address list, even if a former "
+      "proxy kept clients out"));
 }
 
 void AddJobWarnings(const JobTables& tables, const Job& job,
