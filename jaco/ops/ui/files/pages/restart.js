@@ -62,9 +62,11 @@ async function findFailing(job, watched, report) {
  * @param {any} job
  * @param {any} alloc
  * @param {any[]} watched The earlier allocations for which this returned true.
+ * @param {(failing: any) => void} tell Gets the one that is failing, if any.
  * @param {AbortSignal} closed
  */
-async function restartAndWait(job, {ID, Name, TaskGroup}, watched, closed) {
+async function restartAndWait(
+    job, {ID, Name, TaskGroup}, watched, tell, closed) {
   const {Namespace: namespace} = job;
   const readHealth = () => readJobHealth(job.ID, namespace);
   const isHealthy = (/** @type {any} */ report) =>
@@ -87,6 +89,7 @@ async function restartAndWait(job, {ID, Name, TaskGroup}, watched, closed) {
     const {TaskStates: tasks, ClientStatus} = await readAlloc();
     const report = await readHealth();
     const failing = await findFailing(job, watched, report);
+    tell(failing);
     const completed = ClientStatus === 'complete';
     if (!wasHealthy || (completed && job.Type.endsWith('batch'))) {
       if (!failing) break;
@@ -131,8 +134,17 @@ async function restartInPlace(job, group, progress, closed) {
   const watched = [];
   for (const [i, alloc] of running.entries()) {
     const text = `Restarting ${alloc.Name} (${i + 1} of ${running.length})…`;
-    show(progress, notice('info', plain(text)));
-    if (await restartAndWait(job, alloc, watched, closed)) watched.push(alloc);
+    const tell = (/** @type {any} */ failing) => show(
+        progress,
+        notice(
+            'info',
+            plain(
+                failing ? `Paused, because ${failing.Name} is failing…` :
+                          text)));
+    tell(undefined);
+    const wasHealthy = await restartAndWait(job, alloc, watched, tell, closed)
+                           .finally(() => show(progress));
+    if (wasHealthy) watched.push(alloc);
     if (closed.aborted) return `Cancelled the restart of ${job.ID}.`;
   }
   return `Restarted ${counted(running.length, 'replica')}.`;
