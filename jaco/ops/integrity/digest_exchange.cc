@@ -68,8 +68,12 @@ bool CommitsAwaitSnapshot(const raft::Raft& raft) {
 }  // namespace
 
 DigestExchange::DigestExchange(Node* node, ReplicatedKv* keys,
-                               KeysVerified keys_verified)
-    : node_(node), keys_(keys), keys_verified_(std::move(keys_verified)) {
+                               KeysVerified keys_verified,
+                               absl::AnyInvocable<void()> on_asked)
+    : node_(node),
+      keys_(keys),
+      keys_verified_(std::move(keys_verified)),
+      on_asked_(std::move(on_asked)) {
   node_->WatchRows("", [this](raft::LogIndex, auto) { RecordState(); });
   node_->leader_calls().Handle(
       LeaderCall::kDigests, [this](const LeaderCall& call, ProposeDone done) {
@@ -157,6 +161,7 @@ void DigestExchange::Ask(raft::NodeId member, raft::LogIndex index,
 }
 
 void DigestExchange::Serve(const DigestCall& call, ProposeDone done) {
+  on_asked_();
   Sample(
       raft::LogIndex(call.index()), kWaitSteps,
       [this, within = Nanoseconds(call.verified_within_ns()),

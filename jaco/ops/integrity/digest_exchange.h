@@ -51,8 +51,9 @@ class DigestExchange {
   using KeysVerified = absl::AnyInvocable<bool(Duration)>;
 
   // `node` and `keys` must outlive this object, which must be created before
-  // the node starts.
-  DigestExchange(Node* node, ReplicatedKv* keys, KeysVerified keys_verified);
+  // the node starts. `on_asked` runs when another member requests digests.
+  DigestExchange(Node* node, ReplicatedKv* keys, KeysVerified keys_verified,
+                 absl::AnyInvocable<void()> on_asked);
 
   // Returns true if this server is a member that has caught up, no change of
   // voters is in progress, and the cluster's feature level allows digest
@@ -79,6 +80,7 @@ class DigestExchange {
   Node* const node_;
   ReplicatedKv* const keys_;
   KeysVerified keys_verified_;
+  absl::AnyInvocable<void()> on_asked_;
   DigestHistory state_digests_;
   // The index at which the cluster state was last loaded. `state_digests_` is
   // cleared when this index changes.

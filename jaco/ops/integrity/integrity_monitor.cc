@@ -39,8 +39,9 @@ IntegrityMonitor::IntegrityMonitor(Node* node, ReplicatedKv* keys,
       keys_(keys),
       alarms_(alarms),
       options_(options),
-      exchange_(node, keys,
-                [this](Duration within) { return KeysVerified(within); }) {
+      exchange_(
+          node, keys, [this](Duration within) { return KeysVerified(within); },
+          [this] { OnAsked(); }) {
   for (const DataStore store : kDataStores) {
     scrubbers_[static_cast<size_t>(store)] = std::make_unique<Scrubber>(
         node_->env(), options_,
@@ -185,6 +186,14 @@ bool IntegrityMonitor::HasIntactCopy(const DigestRound& round) const {
 
 // ---- Comparisons.
 
+// A server that makes no comparisons of its own still votes in those of the
+// others, so it needs one to confirm its download.
+void IntegrityMonitor::OnAsked() {
+  if (options_.digest_interval == Duration() && has_copied_keys() &&
+      timer_ == 0 && !comparing_)
+    CompareIn(options_.retry);
+}
+
 void IntegrityMonitor::CompareIn(Duration delay) {
   node_->env().loop->Cancel(timer_);
   timer_ = node_->env().loop->After(delay, [this] {
@@ -217,6 +226,12 @@ void IntegrityMonitor::Compare() {
 }
 
 void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
+  const auto agrees = [&](const auto& member) {
+    return member.second.keys == round.own.keys;
+  };
+  if (same_rows && round.own.keys.has_value() &&
+      std::ranges::all_of(round.panel, agrees))
+    keys_->ConfirmDownload();
   bool is_settled = true;
   if (options_.digest_interval != Duration()) {
     const VoteResult state = CompareDigests(round, &MemberDigests::state,
@@ -227,13 +242,7 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
                                 ? CompareDigests(round, &MemberDigests::keys,
                                                  "key store", keys_digest_)
                                 : VoteResult::kInconclusive;
-    if (keys == VoteResult::kAgreed) {
-      operator_decides_ = false;
-      const auto agrees = [&](const auto& member) {
-        return member.second.keys == round.own.keys;
-      };
-      if (std::ranges::all_of(round.panel, agrees)) keys_->ConfirmDownload();
-    }
+    if (keys == VoteResult::kAgreed) operator_decides_ = false;
     // Do not rebuild while the alarm is raised. The member that broke the tie
     // may just have copied its keys from one side, so the new majority may be
     // wrong. The operator accepts that majority by disarming the alarm.

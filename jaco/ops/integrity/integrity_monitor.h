@@ -108,6 +108,7 @@ class IntegrityMonitor final : public Service {
   bool KeysVerified(Duration within);
   bool HasIntactCopy(const DigestRound& round) const;
 
+  void OnAsked();
   void CompareIn(Duration delay);
   void Compare();
   void OnRound(const DigestRound& round, bool same_rows);

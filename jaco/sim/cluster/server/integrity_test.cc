@@ -49,14 +49,16 @@ class RecordingSink final : public kv::WatchSink {
 
 class IntegrityTest : public KeysTest {
  protected:
-  void Adjust(NodeNumber /*node*/, ServerOptions* options) override {
+  void Adjust(NodeNumber node, ServerOptions* options) override {
     KeepRowsInSmallFiles(options);
     options->store.flush_entries = 8;
     options->integrity = {.scrub_interval = Seconds(5),
                           .scrub_bytes_per_second = uint64_t{1} << 30,
                           .digest_interval = Seconds(3),
                           .retry = Seconds(1)};
+    if (node == never_compares_) options->integrity.digest_interval = {};
   }
+  NodeNumber never_compares_ = 0;
 
   // Bootstraps a cluster and writes keys. Afterwards the keys are durable, and
   // cannot be rebuilt from the log.
@@ -531,6 +533,18 @@ TEST_F(IntegrityTest, ADownloadCountsOnceAllMembersHaveAgreedWithIt) {
   Diverge(2);
   Run(Seconds(10));
   ExpectRepaired(/*victim=*/2);
+}
+
+TEST_F(IntegrityTest, AMemberWithoutComparisonsConfirmsItsDownload) {
+  never_compares_ = 3;
+  FoundAndFill(3);
+  LoseKeys(3);
+  Start(3);
+  Run(Seconds(10));
+  Diverge(2);
+  Run(Seconds(10));
+  EXPECT_EQ(All(2), expected_);
+  EXPECT_EQ(Alarms(), 0u);
 }
 
 TEST_F(IntegrityTest, AConfirmedDownloadStillCountsAfterARestart) {
