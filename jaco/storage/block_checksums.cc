@@ -125,6 +125,8 @@ BlockChecksums::BlockChecksums(absl::string_view properties) {
     entry.offset = reader.Read<uint32_t>();
     for (char& byte : entry.checksum) byte = reader.Read<char>();
   }
+  // Only a file that jaco has not written can have another order.
+  if (!std::ranges::is_sorted(entries_, {}, &Entry::offset)) entries_.clear();
 }
 
 // Compares single bytes, because a read can begin or end within a checksum.

@@ -82,6 +82,8 @@ void Defragmenter::Restart() {
 
 bool Defragmenter::MayHaveGarbage(const rocksdb::ColumnFamilyMetaData& files,
                                   const rocksdb::SstFileMetaData& file) const {
+  // A file of release 0.3.0 or older is rewritten once, to get its checksums.
+  if (file.file_checksum.empty()) return true;
   const Coverage pass = pass_.value_or(clean_);
   if (family() != Family::kLatest) {
     std::string end;

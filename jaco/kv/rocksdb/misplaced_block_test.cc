@@ -6,6 +6,7 @@
 #include <rocksdb/options.h>
 #include <rocksdb/table.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -21,6 +22,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/mvcc/machine.h"
+#include "jaco/kv/rocksdb/defragmenter.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_writer.h"
@@ -221,6 +223,20 @@ class MisplacedOldBlockTest : public ::testing::Test {
   sim::SimFileSystem fs_{Prng(1)};
   std::unique_ptr<RocksDbStore> rows_;
 };
+
+TEST_F(MisplacedOldBlockTest, ADefragmentationAddsTheChecksums) {
+  const auto db = KvDatabase::Open(fs_, "keys", {}).value();
+  const auto count_old_files = [&] {
+    return std::ranges::count(db->TableFiles(), "",
+                              &storage::TableFile::checksum);
+  };
+  ASSERT_EQ(count_old_files(), 1);
+  Defragmenter defragmenter(Family::kLatest, Family::kIndex);
+  defragmenter.Restart();
+  ASSERT_EQ(defragmenter.Step(*db, 1 << 30, /*oldest=*/0, {}),
+            absl::OkStatus());
+  EXPECT_EQ(count_old_files(), 0);
+}
 
 TEST_F(MisplacedOldBlockTest, ALookupOfALostKeyFails) {
   MisplaceBlock();
