@@ -212,7 +212,7 @@ schemas:
      HostNetwork: 'bool?'}
   Namespace: {Name: text, Description: 'text?', Meta: 'Items?', Grants: 'Grants?'}
   CopyStatus: {Kind: text, Repository: text, SuccessTime: int, FailureTime: int, Error: text, Damaged: bool,
-               Partial: 'bool?'}
+               ReadTime: 'int?'}
   VolumeCopy:
     {ID: text, Name: text, Namespace: text, NodeID: text, HostPath: text, Copy: text, OriginID: text,
      Missing: bool, DataTime: int, UseTime: int, ExpireTime: int, Standby: 'any?', Statuses: [CopyStatus],

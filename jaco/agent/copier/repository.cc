@@ -361,10 +361,11 @@ absl::StatusOr<Backups> Repository::List() {
   if (const absl::Status status = Explain(exit); !status.ok()) return status;
   // restic exits with 0 after these errors, whose first words depend on its
   // version. An OPEN must find every volume, or its service would start empty.
-  // Other steps can do without one snapshot.
-  const size_t error = exit->errors.find(
-      worker_.step().kind() == jobs::COPY_KIND_OPEN ? " load snapshot"
-                                                    : " load snapshots");
+  // So must the pages for `restore --all`. Others can do without one snapshot.
+  const bool needs_all = worker_.step().kind() == jobs::COPY_KIND_OPEN ||
+                         worker_.step().has_page_start();
+  const size_t error =
+      exit->errors.find(needs_all ? " load snapshot" : " load snapshots");
   if (error == std::string::npos) return ParseBackups(json);
   return absl::DataLossError(
       "cannot list all backups; try again, or move a corrupt file out of the "

@@ -232,17 +232,15 @@ absl::Status CheckBackups(Worker& worker, Repository& repository) {
   auto all = repository.List();
   if (!all.ok()) return all.status();
   const jobs::BackupRepository& row = worker.step().repository();
-  const DataToRead data = ChooseDataToRead(*all, row, WallClockMs());
-  absl::Status checked;
-  for (const std::string& option : data.options) {
-    if (checked.ok()) checked = VerifyData(repository, *all, option);
+  const std::string option = ReadDataOption(*all, worker.step());
+  const absl::Status checked = VerifyData(repository, *all, option);
+  for (const char* error :
+       {"repository contains errors", "LoadIndex returned errors"}) {
+    if (absl::StrContains(checked.message(), error))
+      worker.result().set_found_damage(true);
   }
-  worker.result().set_found_damage(
-      absl::StrContains(checked.message(), "repository contains errors"));
   if (!checked.ok()) return checked;
-  // The servers learn from these whether all data has been read.
-  worker.result().set_bytes_done(data.bytes);
-  worker.result().set_bytes_total(data.bytes_total);
+  worker.result().set_has_read_part(option != kReadAllData);
   all = repository.List();  // The check may have taken hours.
   if (!all.ok()) return all.status();
   *worker.result().mutable_changes() =

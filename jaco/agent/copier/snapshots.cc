@@ -221,6 +221,7 @@ void AddPage(const Backups& all, const std::string& name_space,
   std::map<std::string, size_t> counts;
   // These show the servers where the other volumes of each node have gone.
   std::map<std::string, size_t> earlier_by_host;
+  std::map<std::string, Ranking> earlier_by_id;
   for (size_t i = 0; i < all.size(); ++i) {
     const jobs::Volume& label = all[i].snapshot.volume();
     if (label.name_space() != name_space) continue;
@@ -228,6 +229,7 @@ void AddPage(const Backups& all, const std::string& name_space,
       by_name[label.name()].emplace(++counts[all[i].series], i);
     } else if (!label.per_node()) {
       earlier_by_host.emplace(label.host_id(), i);
+      earlier_by_id[all[i].snapshot.id()].emplace(1, i);
     }
   }
   Ranking page;
@@ -239,6 +241,9 @@ void AddPage(const Backups& all, const std::string& name_space,
       if (const auto earlier =
               earlier_by_host.extract(all[i].snapshot.volume().host_id()))
         ranked.emplace(1, earlier.mapped());
+      if (rank > 1) continue;
+      if (auto connected = earlier_by_id.extract(all[i].snapshot.id()))
+        ranked.merge(connected.mapped());
     }
     for (const auto& [rank, i] : ranked) {
       if (rank > 1) break;
@@ -331,12 +336,9 @@ std::string MessageOfLine(absl::string_view line) {
 
 void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result) {
-  if (!step.page_start().empty())
+  if (step.has_page_start())
     return AddPage(all, step.name_space(), step.page_start(), result);
   const Selection selection = SelectListed(RankListed(all, step), all);
-  if (selection.omits_series && step.kind() == jobs::COPY_KIND_LIST &&
-      step.items().empty())
-    return AddPage(all, step.name_space(), "", result);
   for (const size_t i : selection.chosen)
     *result.add_snapshots() = all[i].snapshot;
   if (selection.omits_series) result.add_snapshots();
@@ -374,37 +376,23 @@ absl::StatusOr<Backup> ChooseBackup(const Backups& all,
   return found[0];
 }
 
-DataToRead ChooseDataToRead(const Backups& all,
-                            const jobs::BackupRepository& repository,
-                            int64_t now_ms) {
-  // Each day has another part of the data, unless there is little.
-  constexpr int64_t kCheckParts = 7;
+std::string ReadDataOption(const Backups& all, const jobs::VolumeStep& step) {
+  // Each scheduled check reads the next part of the data, unless there is
+  // little.
   constexpr uint64_t kFullCheckBytesMax = uint64_t{10} << 30;
-  constexpr int64_t kDayMs = Seconds(24 * 3600).milliseconds();
-  // The leader has dated the last check, maybe a day later than its node did.
-  constexpr int64_t kClockErrorMs = Seconds(300).milliseconds();
   std::set<std::string> seen;
   uint64_t bytes = 0;
   for (const Backup& backup : all) {
     if (seen.insert(backup.series).second) bytes += backup.snapshot.bytes();
   }
-  const int64_t last_ms =
-      jobs::StatusOf(repository.statuses(), jobs::COPY_KIND_PRUNE)
-          .success_unix_ms();
-  const int64_t today = now_ms / kDayMs;
-  const int64_t last_day = (last_ms - kClockErrorMs) / kDayMs;
-  const int64_t days = std::max<int64_t>(today - last_day, 1);
-  // After damage, another part could pass, and so end the report of it.
-  if (bytes <= kFullCheckBytesMax || jobs::IsDamaged(repository) ||
-      last_ms == 0 || last_day > today || days >= kCheckParts)
-    return {{"--read-data"}, bytes, bytes};
-  DataToRead data{.options = {},
-                  .bytes = bytes / kCheckParts * static_cast<uint64_t>(days),
-                  .bytes_total = bytes};
-  for (int64_t day = today - days + 1; day <= today; ++day)
-    data.options.push_back(absl::StrCat(
-        "--read-data-subset=", day % kCheckParts + 1, "/", kCheckParts));
-  return data;
+  // Only a read of all data can end the report of damage.
+  if (bytes <= kFullCheckBytesMax || !step.scheduled() ||
+      jobs::IsDamaged(step.repository()))
+    return kReadAllData;
+  const jobs::CopyStatus& checks =
+      jobs::StatusOf(step.repository().statuses(), jobs::COPY_KIND_PRUNE);
+  return absl::StrCat("--read-data-subset=", checks.parts_read() + 1, "/",
+                      jobs::kCheckParts);
 }
 
 std::vector<std::string> ExpiredSnapshots(Backups all,

@@ -55,9 +55,8 @@ std::string MessageOfLine(absl::string_view line);
 // Adds the backups that a LIST or an OPEN asks for to `result`. If some volume
 // gets no place at all, the last entry is empty.
 //
-// A namespace with too many volumes is listed in pages, in the order of their
-// names. A later page also has one backup of an earlier volume of each of its
-// nodes.
+// Pages are in the order of the volumes' names. A later page also has one
+// earlier volume of each of its nodes, and those that share its newest backups.
 void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result);
 
@@ -66,18 +65,9 @@ absl::StatusOr<Backup> ChooseBackup(const Backups& all,
                                     const jobs::VolumeStep& step,
                                     const jobs::VolumeStep::Item& item);
 
-// The data that a check reads.
-struct DataToRead {
-  std::vector<std::string> options;  // Each needs a run of `restic check`.
-  // These two are estimates, which are equal only if all data is read.
-  uint64_t bytes = 0;
-  uint64_t bytes_total = 0;
-};
-// Returns all data, or the parts that complete a read of all data within the
-// last seven days, given that the last successful check has done the same.
-DataToRead ChooseDataToRead(const Backups& all,
-                            const jobs::BackupRepository& repository,
-                            int64_t now_ms);
+// Returns the option that tells `restic check` which data `step` must read.
+inline constexpr char kReadAllData[] = "--read-data";
+std::string ReadDataOption(const Backups& all, const jobs::VolumeStep& step);
 
 // Returns the IDs of the snapshots that no series keeps, and of unused drafts.
 std::vector<std::string> ExpiredSnapshots(Backups all,

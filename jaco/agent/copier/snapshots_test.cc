@@ -72,29 +72,22 @@ TEST_F(SnapshotsTest, RestoresOnlyFinishedBackupsOfTheSameName) {
   }
 }
 
-TEST_F(SnapshotsTest, ALargeRepositoryIsReadInPartsAndNoneIsSkipped) {
-  constexpr int64_t kDayMs = kNowMs / 2;
-  constexpr int64_t kNoonMs = 70 * kDayMs + kDayMs / 2;
+TEST_F(SnapshotsTest, OnlyAScheduledCheckOfALargeIntactRepositoryReadsAPart) {
   Add('1', 1, VolumeTags("a", "db"));
   Backups all = All();
-  jobs::CopyStatus& check = *policy_.add_statuses();
-  check.set_kind(jobs::COPY_KIND_PRUNE);
-  const auto after_check_at = [&](int64_t unix_ms) {
-    check.set_success_unix_ms(unix_ms);
-    const DataToRead data = ChooseDataToRead(all, policy_, kNoonMs);
-    EXPECT_EQ(data.bytes == data.bytes_total, data.options[0] == "--read-data");
-    return absl::StrJoin(data.options, " ");
-  };
-  EXPECT_EQ(after_check_at(kNoonMs - kDayMs), "--read-data");
+  step_.set_scheduled(true);
+  EXPECT_EQ(ReadDataOption(all, step_), "--read-data");
   all[0].snapshot.set_bytes(uint64_t{11} << 30);
-  EXPECT_EQ(after_check_at(kNoonMs - kDayMs), "--read-data-subset=1/7");
-  for (const int64_t last_ms : {kNoonMs - 2 * kDayMs, 69 * kDayMs + 1000})
-    EXPECT_EQ(after_check_at(last_ms),
-              "--read-data-subset=7/7 --read-data-subset=1/7");
-  for (const int64_t last_ms : {int64_t{0}, 63 * kDayMs, kNoonMs + kDayMs})
-    EXPECT_EQ(after_check_at(last_ms), "--read-data");
+  EXPECT_EQ(ReadDataOption(all, step_), "--read-data-subset=1/7");
+  jobs::CopyStatus& check = *step_.mutable_repository()->add_statuses();
+  check.set_kind(jobs::COPY_KIND_PRUNE);
+  check.set_parts_read(6);
+  EXPECT_EQ(ReadDataOption(all, step_), "--read-data-subset=7/7");
   check.set_is_damaged(true);
-  EXPECT_EQ(after_check_at(kNoonMs - kDayMs), "--read-data");
+  EXPECT_EQ(ReadDataOption(all, step_), "--read-data");
+  check.set_is_damaged(false);
+  step_.set_scheduled(false);
+  EXPECT_EQ(ReadDataOption(all, step_), "--read-data");
 }
 
 TEST_F(SnapshotsTest, ALongListHasTheNewestOfEachVolumeInTheNamespace) {
@@ -150,11 +143,14 @@ TEST_F(SnapshotsTest, PagesHaveEveryVolumeOfANamespace) {
   // Long labels fill a page before the number of entries does.
   for (const size_t label_bytes : {0, 3000}) {
     Backups all = All();
-    for (Backup& one : all)
+    for (Backup& one : all) {
       one.snapshot.mutable_volume()->set_host_id(std::string(label_bytes, 'h'));
+      if (one.snapshot.id() == Id('1')) one.snapshot.set_id(one.series);
+    }
     std::map<std::string, int> newest;
     std::string start;
     do {
+      step_.set_page_start(start);
       jobs::VolumeOperation page;
       AddListed(all, step_, *page.mutable_result());
       ASSERT_LE(page.result().snapshots_size(), jobs::kSnapshotsMax);
@@ -167,11 +163,21 @@ TEST_F(SnapshotsTest, PagesHaveEveryVolumeOfANamespace) {
       }
       EXPECT_EQ(earlier, start.empty() ? 0 : 1);
       start = page.result().next_page_start();
-      step_.set_page_start(start);
     } while (!start.empty());
     EXPECT_EQ(newest.size(), 1200);
     EXPECT_THAT(newest, ::testing::Each(::testing::Pair(::testing::_, 2)));
   }
+}
+
+TEST_F(SnapshotsTest, ALaterPageHasTheVolumesThatShareItsBackups) {
+  Add('2', 2, VolumeTags("a", "cache"));
+  for (const char* name : {"db", "web"}) Add('1', 1, VolumeTags("a", name));
+  step_.set_kind(jobs::COPY_KIND_LIST);
+  step_.set_name_space("a");
+  step_.set_page_start("db");
+  jobs::VolumeResult page;
+  AddListed(All(), step_, page);
+  EXPECT_EQ(page.snapshots_size(), 3);
 }
 
 TEST_F(SnapshotsTest, ANameWithTooManySeriesDoesNotHideTheNext) {
@@ -180,6 +186,7 @@ TEST_F(SnapshotsTest, ANameWithTooManySeriesDoesNotHideTheNext) {
   Add('2', 0, VolumeTags("a", "web"));
   step_.set_kind(jobs::COPY_KIND_LIST);
   step_.set_name_space("a");
+  step_.set_page_start("");
   jobs::VolumeOperation page;
   AddListed(All(), step_, *page.mutable_result());
   EXPECT_EQ(page.result().snapshots_size(), jobs::kSnapshotsMax);

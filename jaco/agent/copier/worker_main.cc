@@ -115,8 +115,7 @@ void WorkIfAsked(int argc, char** argv) {
           : ServePeer(worker, env::Descriptor(kConnectionFd));
   jobs::VolumeResult& result = worker.result();
   result.set_finished(true);
-  if (worker.step().kind() != jobs::COPY_KIND_PRUNE)
-    result.set_bytes_done(result.bytes_total());
+  result.set_bytes_done(result.bytes_total());
   result.set_warning(status.ok() ? PrintableMessage(result.warning()) : "");
   result.set_error(PrintableMessage(status.message()));
   if (!status.ok() && result.error().empty())

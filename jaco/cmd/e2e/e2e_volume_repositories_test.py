@@ -164,14 +164,10 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     repository = self.files / 'repository'
     make_repository(repository, self.key.read_text().strip())
     large = self.files / 'large'
-    pack = None
-    # The first byte of its name puts a pack into the seventh of one day.
-    while not pack or int(pack.name[:2], 16) % 7 == time.time() // 86400 % 7:
-      large.write_bytes(os.urandom(
-          (pack.stat().st_size if pack else 0) + (1 << 16)))
-      self.restic(repository, 'backup', large, '--tag=jaco-volume',
-                  label_tag('large', str(uuid.uuid4()), size=11 << 30))
-      pack = packs_by_size(repository)[-1]
+    large.write_bytes(os.urandom(1 << 16))
+    self.restic(repository, 'backup', large, '--tag=jaco-volume',
+                label_tag('large', str(uuid.uuid4()), size=11 << 30))
+    pack = packs_by_size(repository)[-1]
     added = self.add_repository(repository)
     self.volume('repository', 'check', 'main')
     checked = self.volume('repository', 'list')
@@ -180,6 +176,13 @@ class VolumeRepositoriesTest(VolumeCopyCase):
                   self.volume('repository', 'check', 'main', code=1))
     self.assertRegex(added, 'All data read: +never')
     self.assertRegex(checked, r'All data read: +\S+ ago')
+
+  def test_a_corrupt_index_counts_as_damage(self):
+    repository = self.begin_with_repository()
+    self.volume('backup', 'rows')
+    corrupt(next(repository.glob('index/*')), 20)
+    self.volume('repository', 'check', 'main', code=1)
+    self.assertIn('(may be lost)', self.volume('status'))
 
   def test_no_backup_uses_a_pack_that_a_check_has_found_corrupt(self):
     repository = self.begin_with_large_file()

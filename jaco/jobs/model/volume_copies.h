@@ -25,6 +25,8 @@ inline constexpr int kSnapshotsMax = 500;
 inline constexpr int kBackupIdsMax = 16384;
 inline constexpr int kReportDirectoriesMax = 32;
 inline constexpr size_t kVolumeReportBytesMax = 512 << 10;
+// The scheduled checks of a large repository read its data in this many parts.
+inline constexpr uint32_t kCheckParts = 7;
 inline constexpr size_t kLabelBytesMax = 8 << 10;
 
 // The node attributes with the address and the public key by which agents copy

@@ -88,10 +88,9 @@ bool PrepareFullRestore(JobClient& client, const CopyOptions& options,
     if (name == "*") {
       if (client.spans_namespaces())
         runner.Fail(ErrorCode::kTooLarge,
-                    "the list of the repository's namespaces is incomplete, "
-                    "because it has too many; create those that `restic "
-                    "snapshots` shows, "
-                    "and restore each");
+                    "the list is incomplete, because the repository has too "
+                    "many namespaces; create the namespaces that `restic "
+                    "snapshots` shows, and restore each");
       continue;
     }
     if (name == (client.name_space().empty() ? "default" : client.name_space()))

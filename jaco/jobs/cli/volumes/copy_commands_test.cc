@@ -72,10 +72,10 @@ TEST_F(CopyCommandsTest, TheListDatesFoundCopies) {
 
 TEST_F(CopyCommandsTest, ARepositoryClaimsNoMoreThanItsChecksHaveRead) {
   On("GET /v1/volumes/repositories",
-     {"[{'Statuses':[{'Kind':'prune','Partial':true,"
+     {"[{'Statuses':[{'Kind':'prune','ReadTime':0,"
       "'SuccessTime':1750000000000000000}]}]"});
   EXPECT_EQ(Run({"volume", "repository", "list"}), 0) << err_.str();
-  EXPECT_THAT(out_.str(), HasSubstr("in parts since 2025-06-08T15:06:40Z"));
+  EXPECT_THAT(out_.str(), testing::ContainsRegex("All data read: +never"));
 }
 
 TEST_F(CopyCommandsTest, APartialResultIsAFailure) {

@@ -13,7 +13,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "absl/time/time.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/input_file.h"
 #include "jaco/cli/secret_input.h"
@@ -49,18 +48,10 @@ std::string RetentionText(const cmd::Json& repository) {
   return parts.empty() ? "all" : absl::StrJoin(parts, ", ");
 }
 
-// A check that reads only a part completes a read of all data within a week.
 std::string DataReadText(const cmd::Json& repository) {
-  constexpr absl::Duration kWeek = absl::Hours(7 * 24);
   for (const cmd::Json& status : repository["Statuses"].Items()) {
-    const cmd::Json time = status["SuccessTime"];
-    if (status["Kind"].Text() != "prune" || time.Nanoseconds() == 0) continue;
-    if (!status["Partial"].IsTrue()) return cmd::Ago(time, absl::Now());
-    return absl::StrCat(
-        "in parts since ",
-        absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", cmd::TimeOf(time) - kWeek,
-                         absl::UTCTimeZone()),
-        "; newer data may be unread");
+    if (status["ReadTime"].Nanoseconds() != 0)
+      return cmd::Ago(status["ReadTime"], absl::Now());
   }
   return "never";
 }

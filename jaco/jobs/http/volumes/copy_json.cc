@@ -46,8 +46,8 @@ json::array CopyStatusesValue(const JobTables& tables,
     if (may_be_lost && one.error().empty())
       object["Error"] =
           "the repository has missing or corrupt data, so backups may be lost";
-    if (one.kind() == COPY_KIND_PRUNE && one.is_partial())
-      object["Partial"] = true;
+    if (one.kind() == COPY_KIND_PRUNE)
+      object["ReadTime"] = UnixNanos(one.read_unix_ms());
     list.push_back(std::move(object));
   }
   return list;

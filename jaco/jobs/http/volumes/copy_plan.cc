@@ -191,7 +191,8 @@ absl::Status CopyPlanner::FindRepository() {
 }
 
 // Lets a repeated request wait for the operation that already does its work. A
-// backup that began before the request would lack the latest writes.
+// backup that began before the request would lack the latest writes, and a
+// scheduled check may read only a part.
 bool CopyPlanner::Joins(CopyKind kind, const std::string& name) {
   const auto is_meant = [&](const VolumeOperation::Item& item) {
     return item.name() == name &&
@@ -209,8 +210,9 @@ bool CopyPlanner::Joins(CopyKind kind, const std::string& name) {
         (!host_id_.empty() && one.host_id() != host_id_) ||
         (!is_retry && (!IsActive(one) || kind == COPY_KIND_BACKUP)))
       continue;
-    if (kind != COPY_KIND_PRUNE && (one.name_space() != request_.name_space ||
-                                    absl::c_none_of(one.items(), is_meant)))
+    if (kind == COPY_KIND_PRUNE ? one.scheduled()
+                                : (one.name_space() != request_.name_space ||
+                                   absl::c_none_of(one.items(), is_meant)))
       continue;
     plan_.operation_ids.insert(id);
     return true;
@@ -367,7 +369,9 @@ absl::Status CopyPlanner::List() {
   if (absl::Status status = AddRepositoryStart(COPY_KIND_LIST); !status.ok())
     return status;
   VolumeStart& start = *plan_.steps.back().command.mutable_start();
-  if (const auto volume = Current(); volume.ok()) {
+  if (request_.paged) {
+    start.set_page_start("");
+  } else if (const auto volume = Current(); volume.ok()) {
     for (const Volume* one : Together(**volume))
       start.add_items()->mutable_volume()->set_name(one->name());
   } else if (request_.alone && !name_.empty()) {

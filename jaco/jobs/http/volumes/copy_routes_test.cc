@@ -332,15 +332,16 @@ TEST_F(CopyRoutesTest, AServerIsTheFirstToGetThePassphraseOfARepository) {
   EXPECT_EQ(opener("node:b"), "b");
 }
 
-TEST_F(CopyRoutesTest, ARepositorySaysThatItsCheckHasReadOnlyAPart) {
-  const auto is_partial = HasSubstr(R"("Partial":true)");
-  for (const std::string flag : {"true", "false"}) {
-    PutRow(BackupRepository(),
-           "name: 'r' statuses { kind: COPY_KIND_PRUNE is_partial: " + flag +
-               " }");
-    EXPECT_EQ(testing::Value(Get("/v1/volumes/repositories").body, is_partial),
-              flag == "true");
-  }
+TEST_F(CopyRoutesTest, ARequestedCheckDoesNotJoinAScheduledOne) {
+  PutRow(VolumeOperation(),
+         "id: 'daily' kind: COPY_KIND_PRUNE repository: 'r' scheduled: true");
+  EXPECT_THAT(Start("check", ""), HasSubstr("kind: COPY_KIND_PRUNE"));
+}
+
+TEST_F(CopyRoutesTest, OnlyAClientThatAsksForPagesGetsOne) {
+  EXPECT_THAT(Start("list", ""), Not(HasSubstr("page_start")));
+  EXPECT_THAT(Asked(kOperations, R"({"Kind":"list","Paged":true})"),
+              HasSubstr("page_start"));
 }
 
 TEST_F(CopyRoutesTest, TheServersChooseTheNodeThatReadsARepository) {

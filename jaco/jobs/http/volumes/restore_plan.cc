@@ -150,7 +150,7 @@ absl::Status CopyPlanner::FindBackups() {
         absl::StrCat("the list of backups is incomplete, because repository ",
                      repository_, " has too many volumes of namespace ",
                      request_.name_space,
-                     " for one listing; ask for its pages, or "
+                     " for one listing; request it with Paged, or "
                      "restore the rest by name with --alone")));
   // A later volume of the same name, which may be empty, has its own backups.
   const std::set<std::string> origins = OriginsInUse(tables_, backups_);

@@ -173,7 +173,8 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
   step.set_operation_id(operation.id());
   step.set_kind(operation.kind());
   step.set_name_space(operation.name_space());
-  step.set_page_start(operation.page_start());
+  step.set_scheduled(operation.scheduled());
+  if (operation.has_page_start()) step.set_page_start(operation.page_start());
   step.set_is_final(operation.phase() == VolumeOperation::PHASE_FINISHING);
   for (const auto& item : operation.items())
     *step.add_items() = StepItemOf(tables, operation, item);
@@ -187,12 +188,6 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
   repository.clear_unrestored();
   repository.clear_undo();
   if (operation.kind() != COPY_KIND_PRUNE) repository.clear_backup_ids();
-  // An agent reads all data if there was no earlier check, and a requested
-  // check must do so.
-  for (CopyStatus& status : *repository.mutable_statuses()) {
-    if (status.kind() == COPY_KIND_PRUNE && !operation.scheduled())
-      status.clear_success_unix_ms();
-  }
   // Without secrets, the step fails on the node.
   const auto keys = BackupKeysOf(node_);
   repository.set_secrets(

@@ -420,6 +420,9 @@ class LostBackupsTest : public CopyChangeTest {
         changes.ShortDebugString(), " }"));
     return Phase() == VolumeOperation::PHASE_FINISHING;
   }
+  static constexpr char kPartRead[] =
+      "has_read_part: true snapshots { id: '1' volume { name: 'data' "
+      "name_space: 'default' } }";
   bool Prunes(const std::string& found, const std::string& expired = "") {
     return List(StartCheck(), found, expired);
   }
@@ -496,16 +499,45 @@ TEST_F(LostBackupsTest, AFailedBackupCountsIfItIsStored) {
   EXPECT_TRUE(Prunes("4321"));
 }
 
-TEST_F(CopyChangeTest, ACheckRecordsWhetherItHasReadAllData) {
-  Do("volume { repository_put { name: 'r' location: '/r' secrets: 'x' } }");
-  for (const int bytes : {1, 7}) {
-    ASSERT_EQ(Start("PRUNE", "", 1, "repository: 'r'"), "");
-    FinishStep(absl::StrCat("bytes_total: 7 bytes_done: ", bytes));
-    FinishStep("is_final: true");
-    EXPECT_EQ(StatusOf(tables.FindRepository("r")->statuses(), COPY_KIND_PRUNE)
-                  .is_partial(),
-              bytes < 7);
+TEST_F(LostBackupsTest, AllDataIsReadOnceEachPartHasBeen) {
+  const auto read_time = [this] {
+    return StatusOf(tables.FindRepository("r")->statuses(), COPY_KIND_PRUNE)
+        .read_unix_ms();
+  };
+  const int64_t before = read_time();
+  const int64_t first_ms = now_ms += 1000;
+  for (uint32_t part = 0; part < kCheckParts; ++part, now_ms += 1000) {
+    EXPECT_EQ(read_time(), before);
+    StartCheck("scheduled: true");
+    FinishStep(kPartRead);
+    FinishStep("is_final: true error: 'locked'");
   }
+  EXPECT_EQ(read_time(), first_ms);
+  EXPECT_TRUE(Prunes("321"));
+  EXPECT_EQ(read_time(), now_ms);
+}
+
+TEST_F(LostBackupsTest, ACheckDoesNotClearDamageThatIsFoundMeanwhile) {
+  const BackupRepository sent = StartCheck();
+  now_ms += 1000;
+  BackUp("error: 'pack 1' found_damage: true");
+  EXPECT_FALSE(List(sent, "321"));
+  EXPECT_TRUE(IsDamaged(*tables.FindRepository("r")));
+  StartCheck();
+  FinishStep(kPartRead);
+  EXPECT_EQ(Phase(), VolumeOperation::PHASE_FAILED);
+  EXPECT_TRUE(IsDamaged(*tables.FindRepository("r")));
+}
+
+TEST_F(LostBackupsTest, ARequestedCheckReplacesAScheduledOneUntilItPrunes) {
+  StartCheck("scheduled: true");
+  const std::string scheduled = operation_;
+  EXPECT_TRUE(Prunes("321"));
+  FinishStep("is_final: true");
+  EXPECT_THAT(tables.FindOperation(scheduled)->result().error(),
+              HasSubstr("interrupted"));
+  EXPECT_TRUE(List(StartCheck("scheduled: true"), "321"));
+  EXPECT_NE(Start("PRUNE", "", 1, "repository: 'r'"), "");
 }
 
 TEST_F(LostBackupsTest, DamageThatABackupFindsStaysUntilACheckPasses) {

@@ -89,6 +89,35 @@ std::string DescribeLostBackups(const std::string& repository,
       repository, " --accept-loss`");
 }
 
+// Returns true if the check proves nothing about the damage that is known.
+bool MissesDamage(const JobTables& tables, const VolumeOperation& check) {
+  const BackupRepository* repository =
+      tables.FindRepository(check.repository());
+  if (repository == nullptr || !IsDamaged(*repository)) return false;
+  return check.is_partial() ||
+         StatusOf(repository->statuses(), COPY_KIND_PRUNE).failure_unix_ms() >
+             check.create_unix_ms();
+}
+
+// The read counts even if the pruning after it fails.
+void NoteDataRead(const VolumeOperation& check, JobTables& tables) {
+  const BackupRepository* known = tables.FindRepository(check.repository());
+  if (known == nullptr) return;
+  BackupRepository repository = *known;
+  CopyStatuses& statuses = *repository.mutable_statuses();
+  const auto found = absl::c_find_if(statuses, [](const CopyStatus& one) {
+    return one.kind() == COPY_KIND_PRUNE;
+  });
+  CopyStatus& status = found == statuses.end() ? *statuses.Add() : *found;
+  status.set_kind(COPY_KIND_PRUNE);
+  if (status.parts_read() == 0 || !check.is_partial())
+    status.set_parts_unix_ms(check.create_unix_ms());
+  status.set_parts_read(
+      check.is_partial() ? (status.parts_read() + 1) % kCheckParts : 0);
+  if (status.parts_read() == 0) status.set_read_unix_ms(status.parts_unix_ms());
+  tables.Put(std::move(repository));
+}
+
 }  // namespace
 
 void CopyChange::ChangeBackupIds(const std::string& name,
@@ -142,15 +171,19 @@ std::string CopyChange::NoteLostBackups(const VolumeOperation& check) {
 
 // The final step may fail halfway, so the expired IDs are dropped before it.
 void CopyChange::OnChecked(VolumeOperation operation) {
-  if (operation.phase() == VolumeOperation::PHASE_FINISHING)
-    return End(std::move(operation), VolumeOperation::PHASE_DONE);
+  const bool has_pruned = operation.phase() == VolumeOperation::PHASE_FINISHING;
+  if (!has_pruned) operation.set_is_partial(operation.result().has_read_part());
+  if (MissesDamage(tables_, operation))
+    return Fail(std::move(operation),
+                "a backup or restore has found missing or corrupt data during "
+                "the check, so backups may be lost");
+  if (has_pruned) return End(std::move(operation), VolumeOperation::PHASE_DONE);
+  NoteDataRead(operation, tables_);
   const std::string error = NoteLostBackups(operation);
   operation.mutable_result()->clear_snapshots();
   if (!error.empty() && !operation.accepts_loss())
     return Fail(std::move(operation), error);
   ChangeBackupIds(operation.repository(), operation.result().changes());
-  operation.set_is_partial(operation.result().bytes_done() <
-                           operation.result().bytes_total());
   operation.set_phase(VolumeOperation::PHASE_FINISHING);
   Save(std::move(operation));
 }

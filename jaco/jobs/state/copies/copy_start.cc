@@ -57,7 +57,8 @@ class StartCheck {
     operation.set_scheduled(request_.scheduled());
     operation.set_is_partial(request_.is_partial());
     operation.set_accepts_loss(request_.accepts_loss());
-    operation.set_page_start(request_.page_start());
+    if (request_.has_page_start())
+      operation.set_page_start(request_.page_start());
     if (kind_ <= COPY_KIND_LIST)
       operation.set_name_space(request_.name_space());
     if (kind_ != COPY_KIND_ADOPT && kind_ != COPY_KIND_BACKUP)
@@ -66,6 +67,8 @@ class StartCheck {
     for (const VolumeStart::Item& item : request_.items()) {
       if (status.ok()) status = Add(item);
     }
+    if (status.ok() && kind_ == COPY_KIND_PRUNE && !request_.scheduled())
+      status = DisplaceScheduledCheck();
     if (status.ok()) status = CheckHost(operation.host_id());
     if (status.ok() && !operation.peer_id().empty())
       status = CheckHost(operation.peer_id());
@@ -91,6 +94,22 @@ class StartCheck {
     const std::string why = WhyHostCannotCopy(tables_, id);
     return why.empty() ? absl::OkStatus()
                        : MakeError(ErrorCode::kConflict, why);
+  }
+
+  // That check may read only a part. No check may read during its pruning.
+  absl::Status DisplaceScheduledCheck() {
+    for (const auto& [id, one] : tables_.copies().active) {
+      if (one->kind() != COPY_KIND_PRUNE || !one->scheduled() ||
+          one->repository() != operation.repository())
+        continue;
+      if (one->phase() != VolumeOperation::PHASE_COPYING)
+        return MakeError(
+            ErrorCode::kConflict,
+            absl::StrCat("the repository is being pruned by operation ", id,
+                         "; check it when that has ended"));
+      displaced.insert(id);
+    }
+    return absl::OkStatus();
   }
 
   // Requests leave room for the schedule, and for those of other namespaces.
