@@ -63,7 +63,7 @@ class AllocTable {
   bool UsesVolume(const std::string& id) const;
   // See AgentServices.
   std::optional<PreviousWriter> FindPreviousWriter(
-      const jobs::Assignment& next);
+      const jobs::Assignment& next) const;
   // Reads from the archive of an allocation's disk, and keeps its files
   // meanwhile. Fails with conflict if the caller should try again later.
   void ExportDisk(const std::string& id, const jobs::DiskRead& read,
@@ -85,9 +85,6 @@ class AllocTable {
     bool discarding = false;  // True while the record is being emptied.
     // When another node last read the disk, by the wall clock.
     int64_t exported_unix_ms = 0;
-    // The results of TaskStorage::ResolvePaths for FindPreviousWriter.
-    std::map<std::string, std::string> real_paths;
-    bool resolving = false;
   };
 
   Entry& Add(const std::string& id);
@@ -108,11 +105,6 @@ class AllocTable {
   void RelieveDisk();
   void Remove(const std::string& id);
   void DeleteFiles(const std::string& id);
-
-  // Defined in alloc_table_writers.cc.
-  std::optional<std::string> FindPathHandedOver(const AllocRunner& other,
-                                                const jobs::Assignment& next);
-  void ResolvePaths(const std::string& id, std::set<std::string> paths);
 
   const RunnerContext& context_;
   absl::AnyInvocable<void()> has_updates_;

@@ -1,6 +1,7 @@
 // Hands out and deletes the files of finished allocations.
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "jaco/base/rare.h"
 #include "jaco/jobs/model/disk_chunk.h"
 #include "jaco/jobs/model/dry_run_result.h"
+#include "jaco/jobs/model/mounts.h"
 
 namespace jaco::agent {
 namespace {
@@ -35,6 +37,32 @@ bool HasStartedAllTasks(const AllocRunner& runner) {
 bool AreOfOneReplica(const jobs::Assignment& a, const jobs::Assignment& b) {
   return a.hostname() == b.hostname() && a.job().id() == b.job().id() &&
          a.job().groups(0).name() == b.job().groups(0).name();
+}
+
+// Names something that `next` must not write before `previous` has stopped, or
+// returns an empty string. Jobs may share paths of the node on purpose.
+std::string PlaceHandedOver(const jobs::Assignment& previous,
+                            const jobs::Assignment& next) {
+  for (const jobs::VolumeBinding& wanted : next.volumes()) {
+    if (wanted.read_only() || wanted.mount_source().empty()) continue;
+    for (const jobs::VolumeBinding& held : previous.volumes()) {
+      if (!held.read_only() && held.id() == wanted.id())
+        return "volume " + wanted.name();
+    }
+  }
+  // The job of an assignment has only the allocation's group.
+  const jobs::Group& from = previous.job().groups(0);
+  const jobs::Group& to = next.job().groups(0);
+  if (previous.job().id() != next.job().id() || from.name() == to.name())
+    return "";
+  std::set<std::string> given_up = jobs::WrittenDataPaths(from);
+  for (const jobs::Assignment::SharedPath& kept : next.shared_paths()) {
+    if (kept.group() == from.name()) given_up.erase(kept.path());
+  }
+  for (const std::string& path : jobs::WrittenDataPaths(to)) {
+    if (jobs::HasOverlap(given_up, path)) return "a path of the node";
+  }
+  return "";
 }
 
 }  // namespace
@@ -237,6 +265,17 @@ bool AllocTable::UsesVolume(const std::string& id) const {
            absl::c_any_of(runner.assignment().volumes(),
                           [&](const auto& one) { return one.id() == id; });
   });
+}
+
+std::optional<PreviousWriter> AllocTable::FindPreviousWriter(
+    const jobs::Assignment& next) const {
+  for (const auto& [id, entry] : entries_) {
+    const AllocRunner& runner = *entry.runner;
+    if (!runner.is_stopping() || runner.IsOver()) continue;
+    std::string place = PlaceHandedOver(runner.assignment(), next);
+    if (!place.empty()) return PreviousWriter{id, std::move(place)};
+  }
+  return std::nullopt;
 }
 
 void AllocTable::ExportDisk(const std::string& id, const jobs::DiskRead& read,

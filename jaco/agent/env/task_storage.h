@@ -3,8 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -108,12 +106,6 @@ class TaskStorage {
   virtual void ReadFile(const std::string& allocation, const std::string& task,
                         const std::string& path, size_t bytes_max,
                         Result<std::string> done) = 0;
-
-  // Maps each of these absolute paths of the node to the same path without
-  // symbolic links, as far as the path exists and can be searched.
-  virtual void ResolvePaths(
-      std::set<std::string> paths,
-      Result<std::map<std::string, std::string>> done) = 0;
 
   // Returns the absolute path of a volume, whether or not the volume exists.
   virtual std::string VolumePath(absl::string_view id) const = 0;

@@ -160,18 +160,17 @@ bool AllocRunner::IsTurnOf(int task) const {
   return true;
 }
 
-bool AllocRunner::HasAttempts() const {
-  return absl::c_any_of(
-      record_.tasks(), [](const TaskRecord& one) { return one.attempt() > 0; });
-}
-
 // The servers order only allocations of the same name, so they do not cover a
 // group or a job that was renamed.
 bool AllocRunner::AwaitsVolume() {
-  if (record_.stopping() || HasAttempts()) return false;
+  if (record_.stopping() ||
+      absl::c_any_of(record_.tasks(),
+                     [](const TaskRecord& one) { return one.attempt() > 0; })) {
+    return false;
+  }
   const auto writer = context_.agent.FindPreviousWriter(assignment());
   if (!writer.has_value()) return false;
-  if (!writer->place.empty() && awaited_writer_ != writer->allocation_id) {
+  if (awaited_writer_ != writer->allocation_id) {
     awaited_writer_ = writer->allocation_id;
     OnSetupEvent(AllocSetup::kGroup, "Task Setup",
                  absl::StrCat("Waiting for allocation ", awaited_writer_,

@@ -99,8 +99,6 @@ class AllocRunner final : AllocSetup::Listener,
   bool AwaitsDisk() const {
     return !assignment().disk_sources().empty() && !record_.has_disk();
   }
-  // Returns true if a task has begun to start, now or earlier.
-  bool HasAttempts() const;
   bool is_confirmed() const { return alloc_.is_confirmed(); }
   bool is_stopping() const { return record_.stopping(); }
   bool is_saving() const { return alloc_.is_saving(); }

@@ -21,9 +21,7 @@ class ImageKeeper;
 
 struct PreviousWriter {
   std::string allocation_id;
-  // What it writes to, for messages. Empty while the agent resolves symbolic
-  // links to find out whether it is a previous writer.
-  std::string place;
+  std::string place;  // What it writes to, for messages.
 };
 
 // What an allocation needs from the rest of the agent. No method calls back
@@ -47,8 +45,8 @@ class AgentServices {
   virtual absl::Status CheckVolume(const std::string& directory) const = 0;
   // Returns null if the allocation is not on this node.
   virtual const AllocRunner* FindRunner(const std::string& id) = 0;
-  // Returns an allocation that can still write to data that `next` takes over.
-  // It is stopping, unless a symbolic link hides the handover from the servers.
+  // Returns a stopping allocation that can still write to data that `next`
+  // takes over.
   virtual std::optional<PreviousWriter> FindPreviousWriter(
       const jobs::Assignment& next) = 0;
 };

@@ -8,11 +8,8 @@
 #include <climits>
 #include <cstdint>
 #include <cstdlib>
-#include <filesystem>
 #include <map>
-#include <set>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -87,17 +84,6 @@ absl::StatusOr<DiskUsage> MeasureUsage(const std::string& path) {
     return env::ErrnoStatus("measure", path, errno);
   return DiskUsage{PercentUsed(disk.f_blocks - disk.f_bfree, disk.f_bavail),
                    PercentUsed(disk.f_files - disk.f_ffree, disk.f_favail)};
-}
-
-absl::StatusOr<std::map<std::string, std::string>> WithoutLinks(
-    const std::set<std::string>& paths) {
-  std::map<std::string, std::string> real;
-  for (const std::string& path : paths) {
-    std::error_code error;
-    const std::string found = std::filesystem::weakly_canonical(path, error);
-    real[path] = error ? path : found;
-  }
-  return real;
 }
 
 class PosixTaskStorage final : public TaskStorage {
@@ -201,12 +187,6 @@ class PosixTaskStorage final : public TaskStorage {
     });
   }
 
-  void ResolvePaths(std::set<std::string> paths,
-                    Result<std::map<std::string, std::string>> done) override {
-    Run(path_pool_, std::move(done),
-        [paths = std::move(paths)] { return WithoutLinks(paths); });
-  }
-
   void Usage(Result<DiskUsage> done) override {
     Run(read_pool_, std::move(done), [this] {
       blobs_.Trim();
@@ -297,7 +277,6 @@ class PosixTaskStorage final : public TaskStorage {
   WorkerPool blob_pool_{2};
   WorkerPool volume_pool_{1};
   WorkerPool read_pool_{1};
-  WorkerPool path_pool_{4};  // A path can be on a network share that hangs.
 };
 
 }  // namespace

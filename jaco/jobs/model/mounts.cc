@@ -42,22 +42,6 @@ bool MayPassDataBetweenGroups(absl::string_view path) {
          !absl::c_linear_search(kSystemTrees, path);
 }
 
-bool WritesAlone(const VolumeRequest& request, const StaticVolume& volume) {
-  if (request.read_only() ||
-      IsInList(request.access_mode(),
-               "single-node-reader-only, single-node-multi-writer"))
-    return false;
-  return request.per_alloc()
-             ? absl::StartsWith(volume.name(), request.source() + "[")
-             : volume.name() == request.source();
-}
-
-std::set<std::string> PlacesOf(const PlacesByGroup& all,
-                               const std::string& group) {
-  const auto found = all.find(group);
-  return found == all.end() ? std::set<std::string>() : found->second;
-}
-
 }  // namespace
 
 bool MayHavePassword(absl::string_view options) {
@@ -114,16 +98,9 @@ std::set<std::string> WrittenHostPaths(const Group& group) {
   return paths;
 }
 
-std::set<std::string> WrittenDataPaths(const Group& group,
-                                       const HostFacts& node) {
-  std::set<std::string> written = WrittenHostPaths(group);
-  for (const VolumeRequest& request : group.volumes()) {
-    for (const StaticVolume& volume : node.volumes()) {
-      if (WritesAlone(request, volume)) written.insert(volume.path());
-    }
-  }
+std::set<std::string> WrittenDataPaths(const Group& group) {
   std::set<std::string> paths;
-  for (const std::string& given : written) {
+  for (const std::string& given : WrittenHostPaths(group)) {
     const std::string path = WithoutDots(given);
     if (MayPassDataBetweenGroups(path)) paths.insert(path);
   }
@@ -134,34 +111,6 @@ bool HasOverlap(const std::set<std::string>& places, absl::string_view place) {
   return absl::c_any_of(places, [place](const std::string& other) {
     return IsWithin(place, other) || IsWithin(other, place);
   });
-}
-
-std::set<std::string> GroupsTakingOver(const PlacesByGroup& before,
-                                       const PlacesByGroup& after,
-                                       const std::string& group) {
-  const std::set<std::string> kept = PlacesOf(after, group);
-  std::set<std::string> given_up = PlacesOf(before, group);
-  std::erase_if(given_up, [&](const std::string& place) {
-    return HasOverlap(kept, place);
-  });
-  if (given_up.empty()) return {};
-  std::multimap<std::string, std::string> taken;  // The groups by place.
-  for (const auto& [other, places] : after) {
-    const std::set<std::string> earlier = PlacesOf(before, other);
-    for (const std::string& place : places) {
-      // A group that mounts a parent, such as one for backups, shares nothing.
-      if (earlier.contains(place)) {
-        given_up.erase(place);
-      } else {
-        taken.emplace(place, other);
-      }
-    }
-  }
-  std::set<std::string> takers;
-  for (const auto& [place, other] : taken) {
-    if (HasOverlap(given_up, place)) takers.insert(other);
-  }
-  return takers;
 }
 
 }  // namespace jaco::jobs

@@ -3,13 +3,11 @@
 #ifndef JACO_JOBS_MODEL_MOUNTS_H_
 #define JACO_JOBS_MODEL_MOUNTS_H_
 
-#include <map>
 #include <set>
 #include <string>
 
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/model/job.pb.h"
-#include "jaco/jobs/model/rows.pb.h"
 
 namespace jaco::jobs {
 
@@ -31,22 +29,11 @@ bool IsSystemPath(absl::string_view path);
 // Returns the paths of the node that the group mounts for writing.
 std::set<std::string> WrittenHostPaths(const Group& group);
 // Returns those that may have data which another group could take over, without
-// redundant slashes and dots. The paths of the node's static volumes count too,
-// unless the group requests them for several writers.
-std::set<std::string> WrittenDataPaths(const Group& group,
-                                       const HostFacts& node);
+// redundant slashes and dots.
+std::set<std::string> WrittenDataPaths(const Group& group);
 // Returns true if one of `places` is `place`, contains it or is inside it. A
 // place is such a path, or the name of a volume.
 bool HasOverlap(const std::set<std::string>& places, absl::string_view place);
-
-// The places that the groups of one version of a job write, by group name.
-using PlacesByGroup = std::map<std::string, std::set<std::string>>;
-// Returns the groups that take over a place which `group` writes in `before`,
-// but not in `after`. A place that another group writes in both is shared, and
-// no group takes it over.
-std::set<std::string> GroupsTakingOver(const PlacesByGroup& before,
-                                       const PlacesByGroup& after,
-                                       const std::string& group);
 
 }  // namespace jaco::jobs
 

@@ -11,6 +11,7 @@
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mounts.h"
+#include "jaco/jobs/scheduler/previous_owner.h"
 #include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/volumes.h"
 
@@ -125,14 +126,14 @@ void WarnIfHandoverMisses(const JobTables& tables, const Job& job,
                           std::set<std::string>& warnings) {
   const Group& group = job.groups(static_cast<int>(placement.group()));
   if (IsOnEveryHost(job, group)) return;
-  const auto [owner, path] =
-      FindPreviousOwner(tables, job, group, placement.slot());
-  if (path.empty() || owner->host_id() == placement.host_id()) return;
+  const auto owner = FindPreviousOwner(tables, job, group, placement.slot());
+  if (!owner || owner->allocation->host_id() == placement.host_id()) return;
+  const Host& host = *tables.FindHost(owner->allocation->host_id());
   warnings.insert(
       absl::StrCat("Group \"", group.name(), "\" of job \"", JobLabel(job.id()),
                    "\" starts on another node, without the data that group \"",
-                   owner->group(), "\" has in ", path, " on node ",
-                   tables.FindHost(owner->host_id())->facts().name(), "."));
+                   owner->allocation->group(), "\" has in ", owner->path,
+                   " on node ", host.facts().name(), "."));
 }
 
 bool HasVolumesElsewhere(const JobTables& tables,

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/state/garbage.h"
 #include "jaco/jobs/state/volumes.h"
@@ -167,115 +166,6 @@ TEST_F(DependenciesTest, AWaitingGroupStopsIfItHandsOverAVolume) {
   EXPECT_EQ(update(stack("3", {"g", "web"})), "g:3 web:2");
   finish();
   EXPECT_EQ(update(stack("4", {"g"})), "g:4 web:3");
-}
-
-// Each node has the static volumes "data" at /srv/data and "all" at /srv.
-class NodePathsTest : public DependenciesTest {
- protected:
-  NodePathsTest() {
-    for (int i = 0; i < 3; ++i) {
-      AddHostWith(
-          "attributes { key: 'driver.docker' value: '1' } "
-          "attributes { key: 'jaco.agent_level' value: '10' } "
-          "attributes { key: 'jaco.allow_host_paths' value: 'true' } "
-          "volumes { name: 'data' path: '/srv/data/' } "
-          "volumes { name: 'all' path: '/srv' }");
-    }
-  }
-
-  // `place` is a path, the fields of a `volume` block, or empty.
-  static void Give(Group& group, const std::string& place) {
-    Task& task = *group.mutable_tasks(0);
-    task.MergeFrom(testing::Parsed<Task>(
-        "driver: 'docker' image: 'i' container { network_mode: 'host' }"));
-    if (place.starts_with('/')) {
-      *task.mutable_container()->add_mounts() = testing::Parsed<Mount>(
-          "kind: KIND_BIND target: '/d' source: '" + place + "'");
-    } else if (!place.empty()) {
-      *group.add_volumes() =
-          testing::Parsed<VolumeRequest>("name: 'v' " + place);
-    }
-  }
-
-  // Returns true if "web" stops at once when "g" gets `after` in its place.
-  bool StopsAtOnce(const std::string& before, const std::string& after,
-                   const std::string& kept = "") {
-    const auto launch = [this](const std::string& g, const std::string& web) {
-      Job job = Stack("HEALTHY", absl::StrCat(++programs_));
-      Give(*job.mutable_groups(0), g);
-      Give(*job.mutable_groups(1), web);
-      Launch(job);
-    };
-    launch("", before);
-    for (int i = 0; i < 6; ++i) Step();
-    EXPECT_TRUE(IsLive(Web()));
-    launch(after, kept);
-    return !IsLive(Web());
-  }
-
-  static Job Single(const std::string& group, const std::string& place) {
-    Job job = testing::JobOf("a", 1);
-    job.mutable_groups(0)->set_name(group);
-    Give(*job.mutable_groups(0), place);
-    return job;
-  }
-
-  int programs_ = 0;
-};
-
-TEST_F(NodePathsTest, AWaitingGroupStopsIfItHandsOverAStaticVolume) {
-  const std::string data = "source: 'data'";
-  EXPECT_TRUE(StopsAtOnce("/srv/data", data));
-  EXPECT_TRUE(StopsAtOnce(data, "/srv/data/pg"));
-  EXPECT_TRUE(StopsAtOnce(data, "source: 'all'"));
-  EXPECT_TRUE(StopsAtOnce(data, data));
-  EXPECT_FALSE(StopsAtOnce(data, data, /*kept=*/data));
-  EXPECT_FALSE(StopsAtOnce(data, "/srv/other"));
-  EXPECT_FALSE(StopsAtOnce(data, data + " read_only: true"));
-  EXPECT_FALSE(
-      StopsAtOnce(data, data + " access_mode: 'single-node-multi-writer'"));
-}
-
-TEST_F(NodePathsTest, ARenamedGroupGoesToTheNodeOfItsData) {
-  Launch(Single("first", "/srv/data"));
-  const std::string node = Layout("a");
-  // The last path may be a symbolic link to the others.
-  for (const char* place : {"/srv/data", "source: 'data'", "/link"}) {
-    Step();
-    Launch(Single(absl::StrCat("g", ++programs_), place));
-    EXPECT_EQ(Layout("a"), node) << place;
-  }
-}
-
-TEST_F(NodePathsTest, ARenamedGroupWaitsForTheCapacityOfItsPredecessor) {
-  const auto launch = [this](const std::string& group, const char* path) {
-    Launch(testing::WithTask(Single(group, path), "memory_mb: 600"));
-  };
-  launch("first", "/srv/data");
-  const std::string node = Layout("a");
-  for (const char* path : {"/srv/data", "/link"}) {
-    Step();
-    launch(absl::StrCat("g", ++programs_), path);
-    EXPECT_EQ(Layout("a"), "") << path;
-    EXPECT_EQ(WhyBlocked("a"), "memory");
-    for (const Evaluation* blocked : tables.index().blocked)
-      EXPECT_EQ(blocked->unplaced(0).evaluated(), 1U);
-    Step();
-    EXPECT_EQ(Layout("a"), node) << path;
-  }
-}
-
-TEST_F(NodePathsTest, APlanWarnsIfARenamedGroupCannotGoToItsData) {
-  Launch(Single("g", "/srv/data"));
-  Step();
-  const Job renamed = Single("db", "/srv/data");
-  EXPECT_THAT(DryRun(tables, renamed, now_ms).warnings, ::testing::IsEmpty());
-  Do("host_eligibility { host_id: '" + Newest("a").host_id() + "' }");
-  EXPECT_THAT(
-      DryRun(tables, renamed, now_ms).warnings,
-      ::testing::ElementsAre(::testing::HasSubstr(
-          "without the data that group \"g\" has in /srv/data on node " +
-          Layout("a"))));
 }
 
 TEST_F(DependenciesTest, StartsTheProgressDeadlineAfterTheWait) {

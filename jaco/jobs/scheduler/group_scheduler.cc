@@ -4,8 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -188,29 +186,10 @@ class GroupScheduler {
     if (version.index() == version_.index() || rollout_.is_frozen())
       return false;
     const auto [known, added] = displaced_.try_emplace(version.index());
-    if (added) known->second = HandsOverOnAnyHost(version.job());
+    if (added)
+      known->second =
+          HandsOverVolume(version.job(), version_.job(), group_.name());
     return known->second;
-  }
-
-  // Each node has its own paths for static volumes.
-  bool HandsOverOnAnyHost(const Job& before) const {
-    const Job& after = version_.job();
-    if (HandsOverVolume(before, after, group_.name())) return true;
-    const auto has_block = [](const Group& one) {
-      return !one.volumes().empty();
-    };
-    if (std::ranges::none_of(before.groups(), has_block) &&
-        std::ranges::none_of(after.groups(), has_block))
-      return false;
-    std::set<std::string> tried = {""};
-    return std::ranges::any_of(tables_.hosts(), [&](const auto& row) {
-      const HostFacts& facts = row.second.facts();
-      std::string volumes;
-      for (const StaticVolume& one : facts.volumes())
-        one.AppendToString(&volumes);
-      return tried.insert(volumes).second &&
-             HandsOverVolume(before, after, group_.name(), facts);
-    });
   }
 
   // Returns true if the slot, which must have had an allocation, would run the

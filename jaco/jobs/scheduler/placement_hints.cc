@@ -6,6 +6,7 @@
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/volume_copies.h"
+#include "jaco/jobs/scheduler/previous_owner.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/replicas.h"
 #include "jaco/jobs/state/volumes.h"
@@ -122,17 +123,14 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
                        const Group& group, const Vacancy& vacancy) {
   Placer::Hints hints = HintsFromOwnPast(tables, placed, group, vacancy);
   if (hints.only != nullptr || !hints.inherited.empty()) return hints;
-  const PreviousOwner owner =
-      FindPreviousOwner(tables, placed.job(),
-                        *FindGroup(placed.job(), group.name()), vacancy.slot);
-  if (owner.allocation == nullptr) return hints;
-  hints.preferred = &tables.IndexOfHost(owner.allocation->host_id());
-  // The owner keeps its ports and memory until it has exited. If the paths
-  // differ, waiting is worthwhile only if that is certain to happen soon.
-  hints.awaits_capacity =
-      !IsFinished(*owner.allocation) &&
-      (!owner.path.empty() ||
-       FindGroup(placed.job(), owner.allocation->group()) == nullptr);
+  const Job& job = placed.job();
+  const auto owner = FindPreviousOwner(
+      tables, job, *FindGroup(job, group.name()), vacancy.slot);
+  if (!owner) return hints;
+  // The slot's own data comes first.
+  const auto own = tables.AllocationsIn(job.id(), group.name(), vacancy.slot);
+  if (own.empty() || !KeepsData(tables.GroupOf(*own.back())))
+    hints.preferred = &tables.IndexOfHost(owner->allocation->host_id());
   return hints;
 }
 

@@ -201,9 +201,6 @@ std::optional<Placer::Choice> Placer::Search(const Hints& hints) {
   std::optional<Choice> choice;
   if (hints.preferred != nullptr && hints.preferred->host != nullptr) {
     choice = TryNamesakesHost(*hints.preferred, hints);
-    if (!choice.has_value() && hints.awaits_capacity &&
-        IsAwaitingCapacity(hints))
-      return std::nullopt;
   }
   if (!choice.has_value()) choice = TryBest(hints.avoided);
   if (!choice.has_value() && hints.avoided != nullptr)
@@ -215,21 +212,6 @@ std::optional<Placer::Choice> Placer::Search(const Hints& hints) {
     choice = TryMachineOf(*namesake, hints);
   }
   return choice.has_value() ? std::move(choice) : TryPreemption();
-}
-
-// Returns true, and records the reason, if the preferred node is suitable but
-// full.
-bool Placer::IsAwaitingCapacity(const Hints& hints) {
-  const Host& host = *hints.preferred->host;
-  if (!IsSchedulable(host) || !IsInDatacenters(job_, host) ||
-      !Unmet(host).empty())
-    return false;
-  Choice choice{.host = hints.preferred};
-  const std::string lack = Fit(hints.predecessors, choice);
-  // `Admits` counts the node as evaluated, which clients need for the reason.
-  if (lack.empty() || !Admits(*hints.preferred)) return false;
-  ++exhausted_[lack];
-  return true;
 }
 
 // The other agents of a machine can reuse the predecessor's ports too.

@@ -61,8 +61,6 @@ class Placer {
     // The earlier allocations with the same name.
     absl::Span<const Allocation* const> predecessors;
     const HostIndex* preferred = nullptr;
-    // If true, a lack of capacity on `preferred` is no reason to go elsewhere.
-    bool awaits_capacity = false;
     const HostIndex* avoided = nullptr;  // Used only if no other node fits.
     // If set, the only node to try. `Admits` must have accepted it.
     const HostIndex* only = nullptr;
@@ -135,7 +133,6 @@ class Placer {
   std::optional<Choice> Search(const Hints& hints);
   // Like `Search`, for a group whose volumes depend on the slot.
   std::optional<Choice> SearchForSlot(const Hints& hints);
-  bool IsAwaitingCapacity(const Hints& hints);
   std::optional<Choice> TryOnly(const Hints& hints);
   std::optional<Choice> TryNamesakesHost(const HostIndex& host,
                                          const Hints& hints);

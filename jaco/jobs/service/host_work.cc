@@ -37,15 +37,16 @@ void ClearShutdownDelays(Group& group) {
   for (Task& task : *group.mutable_tasks()) task.clear_shutdown_delay_ns();
 }
 
-// Only the agent can tell which of the paths are the same directory.
-void ListPathsOfGroups(const Job& job, const Group& group,
-                       const HostFacts& node, Assignment& assignment) {
-  if (WrittenDataPaths(group, node).empty()) return;
-  for (const Group& one : job.groups()) {
-    if (one.count() == 0) continue;
-    for (const std::string& path : WrittenDataPaths(one, node)) {
+void ListSharedPaths(const Job& job, const Group& group,
+                     Assignment& assignment) {
+  const std::set<std::string> own = WrittenDataPaths(group);
+  if (own.empty()) return;
+  for (const Group& other : job.groups()) {
+    if (other.name() == group.name() || other.count() == 0) continue;
+    for (const std::string& path : WrittenDataPaths(other)) {
+      if (!HasOverlap(own, path)) continue;
       Assignment::SharedPath& shared = *assignment.add_shared_paths();
-      shared.set_group(one.name());
+      shared.set_group(other.name());
       shared.set_path(path);
     }
   }
@@ -78,8 +79,7 @@ void Assign(const JobTables& tables, const Allocation& allocation,
     if (const Volume* row = tables.FindVolume(binding.id()))
       binding.set_id(DirectoryOf(*row));
   }
-  if (const Host* host = tables.FindHost(allocation.host_id()))
-    ListPathsOfGroups(job, group, host->facts(), *assignment);
+  ListSharedPaths(job, group, *assignment);
   *assignment->mutable_cores() = allocation.cores();
   *assignment->mutable_devices() = allocation.devices();
   if (HasStickyDisk(group))

@@ -1,7 +1,5 @@
 #include "jaco/jobs/state/volumes.h"
 
-#include <utility>
-
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -167,41 +165,6 @@ struct VolumeBinder {
   const PlannedVolumes& planned;
 };
 
-// The access mode of a dynamic volume decides who may write to it.
-PlacesByGroup WrittenPlaces(const Job& job, const HostFacts& node) {
-  PlacesByGroup all;
-  for (const Group& group : job.groups()) {
-    if (group.count() == 0) continue;
-    std::set<std::string>& places = all[group.name()];
-    places = WrittenDataPaths(group, node);
-    for (const VolumeBinding& binding : WantedVolumes(group, 0)) {
-      if (binding.request().empty() && !binding.read_only())
-        places.insert(binding.name());
-    }
-  }
-  return all;
-}
-
-PreviousOwner AsPreviousOwner(const JobTables& tables, const Allocation& other,
-                              const Job& job, const Group& group) {
-  const Host* host = tables.FindHost(other.host_id());
-  if (host == nullptr) return {};
-  const std::set<std::string> wanted = WrittenDataPaths(group, host->facts());
-  if (wanted.empty()) return {};
-  std::set<std::string> kept;
-  if (const Group* now = FindGroup(job, other.group());
-      now != nullptr && now->count() > 0)
-    kept = WrittenDataPaths(*now, host->facts());
-  PreviousOwner owner;
-  for (const std::string& path :
-       WrittenDataPaths(tables.GroupOf(other), host->facts())) {
-    if (HasOverlap(kept, path)) continue;
-    if (HasOverlap(wanted, path)) return {&other, path};
-    owner.allocation = &other;
-  }
-  return owner;
-}
-
 }  // namespace
 
 bool IsVolumeAccessMode(absl::string_view name) {
@@ -242,31 +205,38 @@ bool VolumesDependOnSlot(const Group& group) {
 }
 
 bool HandsOverVolume(const Job& before, const Job& after,
-                     const std::string& group, const HostFacts& node) {
-  return !GroupsTakingOver(WrittenPlaces(before, node),
-                           WrittenPlaces(after, node), group)
-              .empty();
-}
-
-PreviousOwner FindPreviousOwner(const JobTables& tables, const Job& job,
-                                const Group& group, uint32_t slot) {
-  if (group.volumes().empty() && WrittenHostPaths(group).empty()) return {};
-  const auto own = tables.AllocationsIn(job.id(), group.name(), slot);
-  if (!own.empty() && KeepsData(tables.GroupOf(*own.back()))) return {};
-  PreviousOwner best;
-  const auto rank = [](const PreviousOwner& one) {
-    return std::pair(!one.path.empty(), one.allocation->create_index());
+                     const std::string& group) {
+  // The access mode of a `volume` block decides who may write.
+  const auto written = [](const Group* one) {
+    if (one == nullptr || one->count() == 0) return std::set<std::string>();
+    std::set<std::string> places = WrittenDataPaths(*one);
+    for (const VolumeBinding& binding : WantedVolumes(*one, 0)) {
+      if (binding.request().empty() && !binding.read_only())
+        places.insert(binding.name());
+    }
+    return places;
   };
-  for (const auto& [name, index] : tables.IndexOfJob(job.id()).groups) {
-    if (name == group.name()) continue;
-    for (const Allocation* other : tables.AllocationsIn(job.id(), name, slot)) {
-      const PreviousOwner one = AsPreviousOwner(tables, *other, job, group);
-      if (one.allocation != nullptr &&
-          (best.allocation == nullptr || rank(one) > rank(best)))
-        best = one;
+  const std::set<std::string> kept = written(FindGroup(after, group));
+  std::set<std::string> given_up = written(FindGroup(before, group));
+  std::erase_if(given_up, [&](const std::string& place) {
+    return HasOverlap(kept, place);
+  });
+  if (given_up.empty()) return false;
+  std::set<std::string> taken;
+  for (const Group& other : after.groups()) {
+    const auto earlier = written(FindGroup(before, other.name()));
+    for (const std::string& place : written(&other)) {
+      // A group that mounts a parent, such as one for backups, shares nothing.
+      if (earlier.contains(place)) {
+        given_up.erase(place);
+      } else {
+        taken.insert(place);
+      }
     }
   }
-  return best;
+  return absl::c_any_of(given_up, [&](const std::string& place) {
+    return HasOverlap(taken, place);
+  });
 }
 
 bool KeepsData(const Group& group) {

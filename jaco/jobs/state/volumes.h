@@ -32,20 +32,9 @@ bool KeepsData(const Group& group);
 
 // Returns true if a named volume or a node's path that the group wrote in
 // `before` passes to another group in `after`, unless a third shares it in
-// both. `node` has the static volumes that count as paths.
+// both.
 bool HandsOverVolume(const Job& before, const Job& after,
-                     const std::string& group, const HostFacts& node = {});
-
-struct PreviousOwner {
-  const Allocation* allocation = nullptr;
-  // Empty if the paths differ, so that only a symbolic link can connect them.
-  std::string path = {};
-};
-// Returns an allocation in the same slot of another group whose path of the
-// node `group` may take over in `job`. The allocation is null if there is none,
-// or if the slot has data of its own.
-PreviousOwner FindPreviousOwner(const JobTables& tables, const Job& job,
-                                const Group& group, uint32_t slot);
+                     const std::string& group);
 
 // Returns true for a named volume that the placement has to create.
 inline bool IsNewVolume(const VolumeBinding& binding) {

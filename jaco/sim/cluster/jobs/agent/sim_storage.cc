@@ -212,15 +212,6 @@ void SimTaskStorage::Import(const std::string& allocation,
   Respond(allocation, std::move(done), absl::OkStatus());
 }
 
-// A simulated node has no symbolic links.
-void SimTaskStorage::ResolvePaths(
-    std::set<std::string> paths,
-    Result<std::map<std::string, std::string>> done) {
-  std::map<std::string, std::string> real;
-  for (const std::string& path : paths) real[path] = path;
-  Respond("", std::move(done), std::move(real));
-}
-
 void SimTaskStorage::Usage(Result<agent::DiskUsage> done) {
   const auto percent = static_cast<uint32_t>(percent_each_ * files_.size());
   Respond("", std::move(done),

@@ -71,8 +71,6 @@ class SimTaskStorage final : public agent::TaskStorage {
               Result<agent::DiskChunk> done) override;
   void Import(const std::string& allocation, agent::DiskChunk chunk,
               Done done) override;
-  void ResolvePaths(std::set<std::string> paths,
-                    Result<std::map<std::string, std::string>> done) override;
   void Usage(Result<agent::DiskUsage> done) override;
 
  private:

@@ -1,0 +1,87 @@
+#include "jaco/jobs/scheduler/previous_owner.h"
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/mounts.h"
+#include "jaco/jobs/state/volumes.h"
+
+namespace jaco::jobs {
+namespace {
+
+using Places = std::set<std::string>;
+
+// Returns the paths that the slot writes, and the names of its `volume` blocks'
+// sources. `group` may be null.
+Places WrittenPlaces(const Group* group, uint32_t slot) {
+  if (group == nullptr || group->count() == 0) return {};
+  Places places = WrittenDataPaths(*group);
+  for (const VolumeBinding& wanted : WantedVolumes(*group, slot)) {
+    if (!wanted.request().empty() && !wanted.read_only())
+      places.insert(wanted.name());
+  }
+  return places;
+}
+
+// Replaces the names by the paths of the node's static volumes. Drops the names
+// of dynamic volumes, which keep their users on their node anyway.
+Places PathsOn(const Host& host, const Places& places) {
+  Places paths;
+  for (const std::string& place : places) {
+    if (place.starts_with('/')) paths.insert(place);
+  }
+  for (const StaticVolume& volume : host.facts().volumes()) {
+    if (places.contains(volume.name()))
+      paths.insert(WithoutDots(volume.path()));
+  }
+  return paths;
+}
+
+// Returns a path that `other` gives up in `job` and that is `wanted`, or "".
+std::string PathGivenUp(const JobTables& tables, const Job& job,
+                        const Allocation& other, const Places& wanted) {
+  const Host* host = tables.FindHost(other.host_id());
+  if (host == nullptr) return "";
+  const auto paths_of = [&](const Group* group) {
+    return PathsOn(*host, WrittenPlaces(group, other.slot()));
+  };
+  const Places taken = PathsOn(*host, wanted);
+  for (const std::string& path : paths_of(&tables.GroupOf(other))) {
+    if (HasOverlap(taken, path) &&
+        !HasOverlap(paths_of(FindGroup(job, other.group())), path))
+      return path;
+  }
+  return "";
+}
+
+}  // namespace
+
+std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
+                                               const Job& job,
+                                               const Group& group,
+                                               uint32_t slot) {
+  Places wanted = WrittenPlaces(&group, slot);
+  if (wanted.empty()) return std::nullopt;
+  for (const Allocation* own :
+       tables.AllocationsIn(job.id(), group.name(), slot)) {
+    for (const std::string& place : WrittenPlaces(&tables.GroupOf(*own), slot))
+      wanted.erase(place);
+  }
+  if (wanted.empty()) return std::nullopt;
+  std::optional<PreviousOwner> owner;
+  for (const auto& [name, index] : tables.IndexOfJob(job.id()).groups) {
+    if (name == group.name()) continue;
+    for (const Allocation* other : tables.AllocationsIn(job.id(), name, slot)) {
+      if (owner && owner->allocation->create_index() > other->create_index())
+        continue;
+      const std::string path = PathGivenUp(tables, job, *other, wanted);
+      if (!path.empty()) owner = {other, path};
+    }
+  }
+  return owner;
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,32 @@
+// Finds the data on a node that a group takes over from another group of its
+// job, for example because it was renamed.
+
+#ifndef JACO_JOBS_SCHEDULER_PREVIOUS_OWNER_H_
+#define JACO_JOBS_SCHEDULER_PREVIOUS_OWNER_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "jaco/jobs/model/job.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/state/job_tables.h"
+
+namespace jaco::jobs {
+
+struct PreviousOwner {
+  const Allocation* allocation = nullptr;  // Its node still exists.
+  std::string path;                        // On that node.
+};
+
+// Returns the newest allocation in the same slot of another group that has
+// written a path or a static volume which `job` gives to `group` instead.
+// Ignores what the slot of `group` has written already.
+std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
+                                               const Job& job,
+                                               const Group& group,
+                                               uint32_t slot);
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_JOBS_SCHEDULER_PREVIOUS_OWNER_H_

@@ -1,0 +1,90 @@
+// Tests groups that take over a path or a static volume of another group.
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/scheduler/scheduler.h"
+#include "jaco/jobs/testing/job_rig.h"
+
+namespace jaco::jobs {
+namespace {
+
+using ::testing::Contains;
+using ::testing::HasSubstr;
+
+// Each node has the static volume "data" at /srv/data.
+class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
+ protected:
+  PreviousOwnerTest() {
+    for (int i = 0; i < 3; ++i) {
+      AddHostWith(
+          "attributes { key: 'driver.docker' value: '1' } "
+          "attributes { key: 'jaco.agent_level' value: '10' } "
+          "attributes { key: 'jaco.allow_host_paths' value: 'true' } "
+          "volumes { name: 'data' path: '/srv/data/' }");
+    }
+  }
+
+  // `place` is a path, or the fields of a `volume` block.
+  static Job JobWith(const std::string& name, const std::string& place) {
+    Job job = testing::WithTask(
+        testing::JobOf("a", 1),
+        "driver: 'docker' image: 'i' container { network_mode: 'host' }");
+    Group& group = *job.mutable_groups(0);
+    group.set_name(name);
+    if (place.starts_with('/')) {
+      *group.mutable_tasks(0)->mutable_container()->add_mounts() =
+          testing::Parsed<Mount>("kind: KIND_BIND target: '/d' source: '" +
+                                 place + "'");
+    } else {
+      *group.add_volumes() =
+          testing::Parsed<VolumeRequest>("name: 'v' " + place);
+    }
+    return job;
+  }
+
+  std::string NodeOf(const std::string& group) const {
+    return tables.AllocationsIn("a", group, 0).back()->host_id();
+  }
+
+  bool WarnsOfData(const Job& job) const {
+    return ::testing::Matches(Contains(
+        HasSubstr("without the data that group \"g\" has in /srv/data on")))(
+        DryRun(tables, job, now_ms).warnings);
+  }
+};
+
+TEST_F(PreviousOwnerTest, ARenamedGroupGoesToTheNodeOfItsData) {
+  Launch(JobWith("g", "/srv/data"));
+  int renames = 0;
+  for (const char* place :
+       {"/srv/data", "source: 'data'", "source: 'data'", "/srv/data/pg"}) {
+    const std::string name = absl::StrCat("g", ++renames);
+    Launch(JobWith(name, place));
+    EXPECT_EQ(NodeOf(name), NodeOf("g")) << place;
+  }
+}
+
+TEST_F(PreviousOwnerTest, AnUnrelatedPathDoesNotChooseTheNode) {
+  Launch(JobWith("g", "/srv/data"));
+  Launch(JobWith("db", "/srv/other"));
+  EXPECT_NE(NodeOf("db"), NodeOf("g"));
+}
+
+TEST_F(PreviousOwnerTest, APlanWarnsIfAGroupCannotGoToItsData) {
+  Launch(JobWith("g", "/srv/data"));
+  EXPECT_FALSE(WarnsOfData(JobWith("db", "/srv/data")));
+  Do("host_eligibility { host_id: '" + NodeOf("g") + "' }");
+  EXPECT_TRUE(WarnsOfData(JobWith("db", "/srv/data")));
+  EXPECT_TRUE(WarnsOfData(JobWith("db", "source: 'data'")));
+  EXPECT_FALSE(WarnsOfData(JobWith("db", "source: 'data' read_only: true")));
+  EXPECT_FALSE(WarnsOfData(JobWith("db", "/srv/other")));
+  Job shared = JobWith("g", "/srv/data");
+  *shared.add_groups() = JobWith("db", "/srv/data").groups(0);
+  EXPECT_FALSE(WarnsOfData(shared));
+}
+
+}  // namespace
+}  // namespace jaco::jobs
