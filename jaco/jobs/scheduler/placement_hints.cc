@@ -127,10 +127,13 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   const auto owner = FindPreviousOwner(
       tables, job, *FindGroup(job, group.name()), vacancy.slot);
   if (!owner) return hints;
-  // The slot's own data comes first.
+  // The slot's own data comes first, unless it is from before a renaming.
   const auto own = tables.AllocationsIn(job.id(), group.name(), vacancy.slot);
-  if (own.empty() || !KeepsData(tables.GroupOf(*own.back())))
-    hints.preferred = &tables.IndexOfHost(owner->allocation->host_id());
+  const Allocation& other = *owner->allocation;
+  if (own.empty() || !KeepsData(tables.GroupOf(*own.back())) ||
+      (own.back()->create_index() < other.create_index() &&
+       FindGroup(tables.VersionOf(other).job(), group.name()) == nullptr))
+    hints.preferred = &tables.IndexOfHost(other.host_id());
   return hints;
 }
 

@@ -26,6 +26,12 @@ Places WrittenPlaces(const Group* group, uint32_t slot) {
   return places;
 }
 
+Places Without(Places places, const Group* group, uint32_t slot) {
+  for (const std::string& place : WrittenPlaces(group, slot))
+    places.erase(place);
+  return places;
+}
+
 // Replaces the names by the paths of the node's static volumes. Drops the names
 // of dynamic volumes, which keep their users on their node anyway.
 Places PathsOn(const Host& host, const Places& places) {
@@ -63,21 +69,27 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
                                                const Job& job,
                                                const Group& group,
                                                uint32_t slot) {
-  Places wanted = WrittenPlaces(&group, slot);
+  const Places wanted = WrittenPlaces(&group, slot);
   if (wanted.empty()) return std::nullopt;
-  for (const Allocation* own :
-       tables.AllocationsIn(job.id(), group.name(), slot)) {
-    for (const std::string& place : WrittenPlaces(&tables.GroupOf(*own), slot))
-      wanted.erase(place);
-  }
-  if (wanted.empty()) return std::nullopt;
+  const auto own = tables.AllocationsIn(job.id(), group.name(), slot);
+  const Allocation* last = own.empty() ? nullptr : own.back();
+  const Places unused =
+      last == nullptr ? wanted : Without(wanted, &tables.GroupOf(*last), slot);
+  // This keeps an ordinary update from looking at every other group.
+  if (unused.empty() && IsLive(*last)) return std::nullopt;
   std::optional<PreviousOwner> owner;
   for (const auto& [name, index] : tables.IndexOfJob(job.id()).groups) {
     if (name == group.name()) continue;
     for (const Allocation* other : tables.AllocationsIn(job.id(), name, slot)) {
       if (owner && owner->allocation->create_index() > other->create_index())
         continue;
-      const std::string path = PathGivenUp(tables, job, *other, wanted);
+      const bool is_older =
+          last != nullptr && other->create_index() < last->create_index();
+      const Places taken = Without(
+          is_older ? unused : wanted,
+          FindGroup(tables.VersionOf(*other).job(), group.name()), slot);
+      if (taken.empty()) continue;
+      const std::string path = PathGivenUp(tables, job, *other, taken);
       if (!path.empty()) owner = {other, path};
     }
   }

@@ -21,7 +21,7 @@ struct PreviousOwner {
 
 // Returns the newest allocation in the same slot of another group that has
 // written a path or a static volume which `job` gives to `group` instead.
-// Ignores what the slot of `group` has written already.
+// Ignores what `group` has shared with it, or has written since.
 std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
                                                const Job& job,
                                                const Group& group,

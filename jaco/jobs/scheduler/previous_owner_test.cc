@@ -67,6 +67,17 @@ TEST_F(PreviousOwnerTest, ARenamedGroupGoesToTheNodeOfItsData) {
   }
 }
 
+TEST_F(PreviousOwnerTest, AGroupThatGetsItsNameBackGoesToTheNewerData) {
+  Launch(JobWith("blue", "/srv/data"));
+  const std::string first = NodeOf("blue");
+  Do("host_eligibility { host_id: '" + first + "' }");
+  Launch(JobWith("green", "/srv/data"));
+  ASSERT_NE(NodeOf("green"), first);
+  Do("host_eligibility { host_id: '" + first + "' eligible: true }");
+  Launch(JobWith("blue", "/srv/data"));
+  EXPECT_EQ(NodeOf("blue"), NodeOf("green"));
+}
+
 TEST_F(PreviousOwnerTest, AnUnrelatedPathDoesNotChooseTheNode) {
   Launch(JobWith("g", "/srv/data"));
   Launch(JobWith("db", "/srv/other"));
