@@ -55,6 +55,16 @@ async function findFailing(job, watched, report) {
 }
 
 /**
+ * @param {any} job
+ * @param {string} name Of a group.
+ */
+function minHealthyMsOf(job, name) {
+  const group =
+      job.TaskGroups.find((/** @type {any} */ one) => one.Name === name);
+  return (group?.Update?.MinHealthyTime ?? 0) / 1e6;
+}
+
+/**
  * Restarts an allocation and, if it was healthy, waits until it has been
  * healthy again for its group's min_healthy_time. The time begins again while
  * one of `watched` is failing. Returns true if the allocation was healthy and
@@ -72,9 +82,7 @@ async function restartAndWait(
   const isHealthy = (/** @type {any} */ report) =>
       replicaOf(report, ID)?.health === 'healthy';
   const readAlloc = () => get(`allocation/${ID}`, {namespace});
-  const group =
-      job.TaskGroups.find((/** @type {any} */ one) => one.Name === TaskGroup);
-  const minHealthyMs = (group?.Update?.MinHealthyTime ?? 0) / 1e6;
+  const minHealthyMs = minHealthyMsOf(job, TaskGroup);
   const wasHealthy = isHealthy(await readHealth());
   const before = Object.entries((await readAlloc()).TaskStates)
                      .filter(([, task]) => task.State === 'running');
