@@ -87,13 +87,14 @@ class VolumeCopyCase(ContainersTest):
 
   def add_quick_repository(self, place: Path | Server, *flags: str) -> Path:
     """Adds an empty repository that exists already and has a cheap key."""
-    location = f'node:{place.name}' if isinstance(place, Server) else place
     if isinstance(place, Server):
       volumes = place.settings.get('agent_volume_dir', place.data + '-volumes')
-      place = Path(volumes, 'repositories/main')
-    make_repository(place, self.key.read_text().strip())
+      path, location = Path(volumes, 'repositories/main'), f'node:{place.name}'
+    else:
+      path, location = place, str(place)
+    make_repository(path, self.key.read_text().strip())
     self.add_repository(location, *flags)
-    return place
+    return path
 
   def restic(self, repository: Path, *arguments: Path | str) -> str:
     return run('restic', '--no-cache', '--no-lock', '-r', repository, '-p',
