@@ -518,15 +518,15 @@ TEST_F(LostBackupsTest, AllDataIsReadOnceEachPartHasBeen) {
 }
 
 TEST_F(LostBackupsTest, ACheckDoesNotClearDamageThatIsFoundMeanwhile) {
-  const BackupRepository sent = StartCheck();
-  now_ms += 1000;
-  BackUp("error: 'pack 1' found_damage: true");
-  EXPECT_FALSE(List(sent, "321"));
-  EXPECT_TRUE(IsDamaged(*tables.FindRepository("r")));
-  StartCheck();
-  FinishStep(kPartRead);
-  EXPECT_EQ(Phase(), VolumeOperation::PHASE_FAILED);
-  EXPECT_TRUE(IsDamaged(*tables.FindRepository("r")));
+  // The second time, the repository is marked already.
+  for (int i = 0; i < 2; ++i) {
+    StartCheck();
+    const std::string check = operation_;
+    BackUp("error: 'pack 1' found_damage: true");
+    EXPECT_EQ(tables.FindOperation(check)->phase(),
+              VolumeOperation::PHASE_FAILED);
+    EXPECT_TRUE(IsDamaged(*tables.FindRepository("r")));
+  }
 }
 
 TEST_F(LostBackupsTest, ARequestedCheckReplacesAScheduledOneUntilItPrunes) {

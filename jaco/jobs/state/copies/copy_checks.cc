@@ -89,16 +89,6 @@ std::string DescribeLostBackups(const std::string& repository,
       repository, " --accept-loss`");
 }
 
-// Returns true if the check proves nothing about the damage that is known.
-bool MissesDamage(const JobTables& tables, const VolumeOperation& check) {
-  const BackupRepository* repository =
-      tables.FindRepository(check.repository());
-  if (repository == nullptr || !IsDamaged(*repository)) return false;
-  return check.is_partial() ||
-         StatusOf(repository->statuses(), COPY_KIND_PRUNE).failure_unix_ms() >
-             check.create_unix_ms();
-}
-
 // The read counts even if the pruning after it fails.
 void NoteDataRead(const VolumeOperation& check, JobTables& tables) {
   const BackupRepository* known = tables.FindRepository(check.repository());
@@ -171,13 +161,9 @@ std::string CopyChange::NoteLostBackups(const VolumeOperation& check) {
 
 // The final step may fail halfway, so the expired IDs are dropped before it.
 void CopyChange::OnChecked(VolumeOperation operation) {
-  const bool has_pruned = operation.phase() == VolumeOperation::PHASE_FINISHING;
-  if (!has_pruned) operation.set_is_partial(operation.result().has_read_part());
-  if (MissesDamage(tables_, operation))
-    return Fail(std::move(operation),
-                "a backup or restore has found missing or corrupt data during "
-                "the check, so backups may be lost");
-  if (has_pruned) return End(std::move(operation), VolumeOperation::PHASE_DONE);
+  if (operation.phase() == VolumeOperation::PHASE_FINISHING)
+    return End(std::move(operation), VolumeOperation::PHASE_DONE);
+  operation.set_is_partial(operation.result().has_read_part());
   NoteDataRead(operation, tables_);
   const std::string error = NoteLostBackups(operation);
   operation.mutable_result()->clear_snapshots();

@@ -74,6 +74,25 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
   status.set_is_partial(operation.is_partial());
 }
 
+constexpr char kDamageFound[] =
+    "a backup or restore has found missing or corrupt data, so backups may be "
+    "lost";
+
+// Returns the running checks that must not pass, because they may have read or
+// skipped the data that `finder` has found to be corrupt.
+std::vector<VolumeOperation> ChecksThatMissDamage(
+    const JobTables& tables, const VolumeOperation& finder) {
+  std::vector<VolumeOperation> checks;
+  if (finder.kind() == COPY_KIND_PRUNE || !finder.result().found_damage())
+    return checks;
+  for (const auto& [id, one] : tables.copies().active) {
+    if (one->kind() == COPY_KIND_PRUNE &&
+        one->repository() == finder.repository())
+      checks.push_back(*one);
+  }
+  return checks;
+}
+
 // Records damage that a backup or restore has found as a failed check, which
 // only a successful one clears. It does so once, or the retry would be
 // postponed.
@@ -87,9 +106,7 @@ void NoteDamage(const VolumeOperation& operation, int64_t now_ms,
   check.set_kind(COPY_KIND_PRUNE);
   check.set_phase(VolumeOperation::PHASE_FAILED);
   check.mutable_result()->set_found_damage(true);
-  check.mutable_result()->set_error(
-      "a backup or restore has found missing or corrupt data, so backups may "
-      "be lost");
+  check.mutable_result()->set_error(kDamageFound);
   BackupRepository repository = *known;
   SetCopyStatus(check, now_ms, "", *repository.mutable_statuses());
   tables.Put(std::move(repository));
@@ -419,6 +436,8 @@ void CopyChange::NoteOutcome(const VolumeOperation& operation) {
   }
   NoteBackups(operation);
   NoteDamage(operation, change_.now(), tables_);
+  for (const VolumeOperation& check : ChecksThatMissDamage(tables_, operation))
+    Fail(check, kDamageFound);
   const BackupRepository* known =
       tables_.FindRepository(operation.repository());
   if (known == nullptr || operation.kind() < COPY_KIND_OPEN) return;

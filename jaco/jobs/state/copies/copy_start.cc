@@ -339,7 +339,8 @@ class StartCheck {
 absl::Status CopyChange::Start(const VolumeStart& request) {
   StartCheck check(tables_, request);
   if (absl::Status status = check.Run(); !status.ok()) return status;
-  const std::string kind = KindName(request.kind());
+  const std::string kind =
+      request.kind() == COPY_KIND_PRUNE ? "check" : KindName(request.kind());
   for (const std::string& id : check.displaced)
     Fail(*tables_.FindOperation(id), "interrupted by a requested " + kind);
   VolumeOperation& operation = check.operation;
