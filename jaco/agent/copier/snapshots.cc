@@ -213,6 +213,32 @@ Selection SelectListed(const Ranking& ranked, const Backups& all,
   return selection;
 }
 
+// Selects the backups of the step's items. A restore takes all the volumes that
+// were backed up at one time, so the selection has all or none of them.
+Selection SelectWholeBackups(const Backups& all, const jobs::VolumeStep& step) {
+  const auto time_of = [&](size_t i) { return all[i].snapshot.unix_ms(); };
+  std::map<int64_t, size_t> best_ranks;
+  for (const auto& [rank, i] : RankListed(all, step))
+    best_ranks.emplace(time_of(i), rank);
+  jobs::VolumeStep scope = step;
+  if (step.lists_connected()) scope.clear_items();
+  Ranking ranked;
+  for (size_t i = 0; i < all.size(); ++i) {
+    const auto best = best_ranks.find(time_of(i));
+    if (best != best_ranks.end() && IsAskedFor(all[i], scope))
+      ranked.emplace(best->second, i);
+  }
+  Selection selection = SelectListed(ranked, all);
+  std::set<int64_t> incomplete;
+  for (const auto& [rank, i] : ranked) {
+    if (!absl::c_binary_search(selection.chosen, i))
+      incomplete.insert(time_of(i));
+  }
+  std::erase_if(selection.chosen,
+                [&](size_t i) { return incomplete.contains(time_of(i)); });
+  return selection;
+}
+
 // Adds the volumes whose names follow `start`, for as long as the newest
 // backups of all their series fit. The first name always gets a place.
 void AddPage(const Backups& all, const std::string& name_space,
@@ -338,7 +364,9 @@ void AddListed(const Backups& all, const jobs::VolumeStep& step,
                jobs::VolumeResult& result) {
   if (step.has_page_start())
     return AddPage(all, step.name_space(), step.page_start(), result);
-  const Selection selection = SelectListed(RankListed(all, step), all);
+  const Selection selection = step.items().empty()
+                                  ? SelectListed(RankListed(all, step), all)
+                                  : SelectWholeBackups(all, step);
   for (const size_t i : selection.chosen)
     *result.add_snapshots() = all[i].snapshot;
   if (selection.omits_series) result.add_snapshots();

@@ -18,8 +18,13 @@
 namespace jaco::agent::copier {
 namespace {
 
+using ::testing::AllOf;
+using ::testing::Contains;
+using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
+using ::testing::Key;
+using ::testing::Pair;
 
 std::string VolumeTags(const std::string& name_space, const std::string& name,
                        const std::string& origin = "o") {
@@ -111,6 +116,39 @@ TEST_F(SnapshotsTest, ALongListHasTheNewestOfEachVolumeInTheNamespace) {
   EXPECT_EQ(result.snapshots().rbegin()->id(), Id('5'));
 }
 
+TEST_F(SnapshotsTest, AListForARestoreHasAllOrNoneOfABackupsVolumes) {
+  const std::vector<std::string> names = {"db", "logs", "wal"};
+  for (int hour = 0; hour < 200; ++hour) {
+    for (const std::string& name : names)
+      Add(hour == 0 ? '1' : '2', hour, VolumeTags("a", name));
+  }
+  Add('3', 200, VolumeTags("a", "other"));
+  Add('4', 0, VolumeTags("b", "db"));
+  step_.set_kind(jobs::COPY_KIND_LIST);
+  step_.set_name_space("a");
+  step_.add_items()->mutable_volume()->set_name("db");
+  step_.mutable_items(0)->set_snapshot("11");
+  const auto listed = [this] {
+    jobs::VolumeResult result;
+    AddListed(All(), step_, result);
+    std::map<int64_t, std::vector<std::string>> by_time;
+    for (const jobs::VolumeSnapshot& one : result.snapshots())
+      by_time[one.unix_ms()].push_back(one.volume().name());
+    return by_time;
+  };
+  const auto each_has = [](const std::vector<std::string>& volumes) {
+    return AllOf(Contains(Key(0)), Each(Pair(::testing::_, volumes)));
+  };
+  EXPECT_THAT(listed(), each_has({"db"}));
+  step_.set_lists_connected(true);
+  EXPECT_THAT(listed(), each_has(names));
+  EXPECT_EQ(listed().size(), jobs::kSnapshotsMax / names.size());
+  step_.set_lists_connected(false);
+  for (const char* name : {"logs", "wal"})
+    step_.add_items()->mutable_volume()->set_name(name);
+  EXPECT_THAT(listed(), each_has(names));
+}
+
 TEST_F(SnapshotsTest, AListThatOmitsVolumesSaysSoAndHasTheCluster) {
   Add('1', 0, absl::StrCat(kClusterTag, ",", kClusterIdTag, "c"));
   for (int i = 1; i < 600; ++i) Add('2', i, VolumeTags("a", absl::StrCat(i)));
@@ -165,7 +203,7 @@ TEST_F(SnapshotsTest, PagesHaveEveryVolumeOfANamespace) {
       start = page.result().next_page_start();
     } while (!start.empty());
     EXPECT_EQ(newest.size(), 1200);
-    EXPECT_THAT(newest, ::testing::Each(::testing::Pair(::testing::_, 2)));
+    EXPECT_THAT(newest, Each(Pair(::testing::_, 2)));
   }
 }
 

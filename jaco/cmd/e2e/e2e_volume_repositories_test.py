@@ -53,22 +53,32 @@ class VolumeRepositoriesTest(VolumeCopyCase):
     (self.path() / 'large').write_bytes(os.urandom(1 << 20))
     return repository
 
-  def test_restoring_all_of_more_volumes_than_a_listing_has(self):
+  def begin_with_backups(self, *backups):
+    """Each backup is a list of names. Those with an m are on every node."""
     self.begin()
     directory = str(uuid.uuid4())
     (self.files / directory).mkdir()
     (self.files / directory / 'text').write_text('kept')
     repository = self.files / 'repository'
     make_repository(repository, self.key.read_text().strip())
-    # A restore skips the volumes that are on every node, which saves time.
-    tags = [label_tag(f'm{i}', directory, per_node=True) for i in range(600)]
-    with contextlib.chdir(self.files):
-      self.restic(repository, 'backup', directory, '--tag=jaco-volume',
-                  label_tag('a', directory), *tags, label_tag('z', directory))
+    for names in backups:
+      tags = [label_tag(one, directory, per_node='m' in one) for one in names]
+      with contextlib.chdir(self.files):
+        self.restic(repository, 'backup', directory, '--tag=jaco-volume', *tags)
     self.add_repository(repository)
+
+  def test_restoring_all_of_more_volumes_than_a_listing_has(self):
+    # A restore skips the volumes that are on every node, which saves time.
+    self.begin_with_backups(['a', *(f'm{i}' for i in range(600)), 'z'])
     output = self.volume('restore', '--all', '--namespace=*')
-    self.assertEqual(output.count('Skipped volume'), len(tags))
+    self.assertEqual(output.count('Skipped volume'), 600)
     for name in 'a', 'z':
+      self.assertEqual((self.path(name) / 'text').read_text(), 'kept')
+
+  def test_restoring_connected_volumes_at_the_end_of_a_listing(self):
+    self.begin_with_backups(['a', 'y', 'z'], [f'm{i}' for i in range(498)])
+    self.volume('restore', 'a')
+    for name in 'a', 'y', 'z':
       self.assertEqual((self.path(name) / 'text').read_text(), 'kept')
 
   def test_the_client_gets_the_library_path_of_the_server(self):

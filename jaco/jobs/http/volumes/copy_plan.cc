@@ -363,7 +363,7 @@ absl::Status CopyPlanner::Check() {
 }
 
 // Without a current volume, only the backups tell which volumes belong
-// together, so the list covers the namespace.
+// together.
 absl::Status CopyPlanner::List() {
   if (request_.paged && !request_.listing.empty()) return ListNextPage();
   if (absl::Status status = AddRepositoryStart(COPY_KIND_LIST); !status.ok())
@@ -374,8 +374,9 @@ absl::Status CopyPlanner::List() {
   } else if (const auto volume = Current(); volume.ok()) {
     for (const Volume* one : Together(**volume))
       start.add_items()->mutable_volume()->set_name(one->name());
-  } else if (request_.alone && !name_.empty()) {
+  } else if (!name_.empty()) {
     start.add_items()->mutable_volume()->set_name(name_);
+    start.set_lists_connected(!request_.alone);
   }
   // A long list would otherwise leave out an old backup that is to be restored.
   for (VolumeStart::Item& item : *start.mutable_items())

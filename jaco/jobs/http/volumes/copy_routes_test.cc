@@ -498,6 +498,15 @@ TEST_F(CopyRoutesTest, RestoringAllReportsAnIncompleteListing) {
       HasSubstr("too many volumes"));
 }
 
+TEST_F(CopyRoutesTest, ARestoreOfAnAbsentVolumeNeedsItsConnectedVolumes) {
+  constexpr char kAlone[] = R"(,"Alone":true)";
+  EXPECT_THAT(Start("list", "web"), HasSubstr("lists_connected"));
+  EXPECT_THAT(Start("list", "web", kAlone), Not(HasSubstr("lists_connected")));
+  AddListing(Saved("1", "web", "a") + " snapshots {}");
+  EXPECT_THAT(Start("restore", "web"), HasSubstr("the listing lacks"));
+  EXPECT_THAT(Start("restore", "web", kAlone), HasSubstr(R"(snapshot: "1")"));
+}
+
 TEST_F(CopyRoutesTest, OnlyAClientThatPagesMayGetAPartOfTheVolumes) {
   constexpr char kPaged[] = R"(,"All":true,"Paged":true)";
   const auto is_incomplete = HasSubstr("is incomplete");

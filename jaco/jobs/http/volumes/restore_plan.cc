@@ -152,6 +152,11 @@ absl::Status CopyPlanner::FindBackups() {
                      request_.name_space,
                      " for one listing; request it with Paged, or "
                      "restore the rest by name with --alone")));
+  if (!request_.all && !request_.alone && is_listing_incomplete_ &&
+      listing.items().empty())
+    return Refusal(ErrorCode::kValidationFailed,
+                   "may have connected volumes that the listing lacks, because "
+                   "it is incomplete; request a listing for this Volume");
   // A later volume of the same name, which may be empty, has its own backups.
   const std::set<std::string> origins = OriginsInUse(tables_, backups_);
   absl::c_stable_partition(backups_, [&](const VolumeSnapshot* one) {

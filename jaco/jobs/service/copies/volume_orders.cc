@@ -174,6 +174,7 @@ void VolumeOrderSource::AddStep(const VolumeOperation& operation,
   step.set_kind(operation.kind());
   step.set_name_space(operation.name_space());
   step.set_scheduled(operation.scheduled());
+  step.set_lists_connected(operation.lists_connected());
   if (operation.has_page_start()) step.set_page_start(operation.page_start());
   step.set_is_final(operation.phase() == VolumeOperation::PHASE_FINISHING);
   for (const auto& item : operation.items())

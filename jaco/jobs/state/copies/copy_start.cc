@@ -57,6 +57,7 @@ class StartCheck {
     operation.set_scheduled(request_.scheduled());
     operation.set_is_partial(request_.is_partial());
     operation.set_accepts_loss(request_.accepts_loss());
+    operation.set_lists_connected(request_.lists_connected());
     if (request_.has_page_start())
       operation.set_page_start(request_.page_start());
     if (kind_ <= COPY_KIND_LIST)
