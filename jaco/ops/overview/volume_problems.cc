@@ -16,6 +16,7 @@
 #include "jaco/jobs/model/zone.h"
 #include "jaco/jobs/state/copies/copy_queries.h"
 #include "jaco/jobs/state/teams.h"
+#include "jaco/ops/overview/drain_problems.h"
 
 namespace jaco::server {
 namespace {
@@ -24,8 +25,6 @@ constexpr int64_t kCopyGraceMs = 300'000;
 // Repositories are checked at this interval, and copies without a schedule are
 // judged as if they had it.
 constexpr Duration kDailyInterval = Seconds(24 * 3600);
-constexpr int64_t kMovesStuckAfterMs = 120'000;
-constexpr int64_t kDrainStuckAfterMs = 3'600'000;
 constexpr int64_t kErasingStuckAfterMs = 3'600'000;
 constexpr size_t kUnprotectedNamesMax = 20;
 
@@ -57,6 +56,12 @@ bool IsSuspect(const jobs::BackupRepository& repository, int64_t backup_ms) {
   return check.is_damaged() && backup_ms <= check.failure_unix_ms();
 }
 
+std::string SubjectOf(const jobs::JobTables& tables, const jobs::Volume& copy) {
+  return absl::StrCat(copy.name().empty() ? "the unnamed volume " + copy.id()
+                                          : "volume " + jobs::FullNameOf(copy),
+                      " on ", jobs::HostNameOf(tables, copy.host_id()));
+}
+
 class VolumeAssessor {
  public:
   VolumeAssessor(const jobs::JobTables& tables, int64_t now_ms)
@@ -75,7 +80,8 @@ class VolumeAssessor {
     for (const auto& [name, one] : tables_.repositories())
       AssessRepository(one);
     for (const auto& [id, host] : tables_.hosts()) {
-      if (host.has_drain()) AssessDrain(host);
+      for (Problem& one : DrainProblems(tables_, host, now_ms_))
+        Add(std::move(one));
       WarnIfDiskIsAbsent(host);
       if (hosts_with_volumes_.contains(id)) NoteIfInDataDirectory(host);
     }
@@ -99,27 +105,10 @@ class VolumeAssessor {
     }
   }
 
-  std::string SubjectOf(const jobs::Volume& copy) const {
-    return absl::StrCat(copy.name().empty()
-                            ? "the unnamed volume " + copy.id()
-                            : "volume " + jobs::FullNameOf(copy),
-                        " on ", jobs::HostNameOf(tables_, copy.host_id()));
-  }
-
   Problem About(const jobs::Volume& copy, const char* code,
                 absl::string_view verb,
                 absl::string_view predicate = "") const {
-    const bool has_known_owner =
-        !copy.name().empty() && jobs::IsOfPresentNamespace(tables_, copy);
-    return {
-        Level::kWarning,
-        code,
-        absl::StrCat(SubjectOf(copy), " ", predicate),
-        jobs::VolumeCommandText(verb, copy.name_space(),
-                                copy.name().empty() ? copy.id() : copy.name()),
-        jobs::VolumeLink(copy),
-        SubjectOf(copy),
-        has_known_owner ? copy.name_space() : ""};
+    return VolumeProblem(tables_, copy, code, verb, predicate);
   }
 
   // Such a time came from a wrong clock, so the real age is unknown.
@@ -227,8 +216,8 @@ class VolumeAssessor {
     const int64_t in_use_ms = volume.history().empty()
                                   ? volume.create_unix_ms()
                                   : volume.history().rbegin()->unix_ms();
-    return {absl::StrCat("backup of ", SubjectOf(volume), " in repository ",
-                         repository.name()),
+    return {absl::StrCat("backup of ", SubjectOf(tables_, volume),
+                         " in repository ", repository.name()),
             is_scheduled ? repository.interval_ns() : 0,
             status.success_unix_ms(), std::max(opened_ms, in_use_ms),
             is_scheduled && !refusal.empty()
@@ -238,7 +227,7 @@ class VolumeAssessor {
 
   CopyRoutine RefreshesOf(const jobs::Volume& volume,
                           const jobs::Volume* standby) const {
-    return {"standby copy of " + SubjectOf(volume),
+    return {"standby copy of " + SubjectOf(tables_, volume),
             volume.standby().interval_ns(),
             standby == nullptr ? 0 : standby->data_unix_ms(),
             volume.modify_unix_ms(),
@@ -446,61 +435,6 @@ class VolumeAssessor {
             repository.interval_ns());
   }
 
-  // Drains move one set of volumes at a time, so any move is progress.
-  bool AreVolumesMoving(const jobs::Drain& drain) const {
-    const int64_t since_ms = now_ms_ - kMovesStuckAfterMs;
-    return drain.start_unix_ms() > since_ms ||
-           absl::c_any_of(tables_.operations(), [&](const auto& entry) {
-             const jobs::VolumeOperation& one = entry.second;
-             return one.kind() == jobs::COPY_KIND_MOVE &&
-                    (jobs::IsActive(one) || one.modify_unix_ms() > since_ms);
-           });
-  }
-
-  void AssessDrainOf(const jobs::Volume& volume, const jobs::Drain& drain,
-                     bool is_moving) {
-    const jobs::CopyStatus& move =
-        jobs::StatusOf(volume.statuses(), jobs::COPY_KIND_MOVE);
-    const jobs::VolumeOperation* busy =
-        tables_.copies().OperationOn(volume.name_space(), volume.name());
-    if (move.failure_unix_ms() >= drain.start_unix_ms()) {
-      Add(About(
-          volume, "drain_stuck", "move",
-          "blocks the node's drain, because its move failed: " + move.error()));
-    } else if (!is_moving && busy != nullptr &&
-               busy->kind() == jobs::COPY_KIND_IMPORT) {
-      Add(About(volume, "drain_stuck", "cancel",
-                "blocks the node's drain, because its import has not ended"));
-    } else if (!is_moving && busy == nullptr) {
-      Problem problem =
-          About(volume, "drain_stuck", "move",
-                "blocks the node's drain, because it cannot move");
-      problem.next += " shows the reason";
-      Add(std::move(problem));
-    }
-  }
-
-  void AssessDrain(const jobs::Host& host) {
-    const jobs::Drain& drain = host.drain();
-    const auto volumes = jobs::VolumesToDrain(tables_, host);
-    const bool is_moving = AreVolumesMoving(drain);
-    for (const jobs::Volume* volume : volumes)
-      AssessDrainOf(*volume, drain, is_moving);
-    const int64_t deadline_ms =
-        std::max<int64_t>(0, Nanoseconds(drain.deadline_ns()).milliseconds());
-    if (!volumes.empty() ||
-        now_ms_ - drain.start_unix_ms() < deadline_ms + kDrainStuckAfterMs)
-      return;
-    const std::string& name = host.facts().name();
-    Add({Level::kWarning, "drain_stuck",
-         absl::StrCat("the drain of node ", name, " has not finished after ",
-                      jobs::CopyAgeText(drain.start_unix_ms(), now_ms_)),
-         absl::StrCat("`jaco node status ", jobs::WordForShell(name),
-                      "` shows what remains; services with volumes need a "
-                      "drain with --move-volumes"),
-         jobs::NodeLink(host.id()), name});
-  }
-
   const jobs::JobTables& tables_;
   const int64_t now_ms_;
   VolumeSafety result_;
@@ -511,6 +445,22 @@ class VolumeAssessor {
 };
 
 }  // namespace
+
+Problem VolumeProblem(const jobs::JobTables& tables, const jobs::Volume& copy,
+                      const char* code, absl::string_view verb,
+                      absl::string_view predicate) {
+  const bool has_known_owner =
+      !copy.name().empty() && jobs::IsOfPresentNamespace(tables, copy);
+  return {
+      Problem::Severity::kWarning,
+      code,
+      absl::StrCat(SubjectOf(tables, copy), " ", predicate),
+      jobs::VolumeCommandText(verb, copy.name_space(),
+                              copy.name().empty() ? copy.id() : copy.name()),
+      jobs::VolumeLink(copy),
+      SubjectOf(tables, copy),
+      has_known_owner ? copy.name_space() : ""};
+}
 
 VolumeSafety AssessVolumeSafety(const jobs::JobTables& tables, int64_t now_ms) {
   return VolumeAssessor(tables, now_ms).Run();

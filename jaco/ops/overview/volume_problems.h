@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "jaco/base/metrics.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/ops/overview/overview.h"
@@ -24,6 +25,11 @@ struct VolumeSafety {
   // The first volumes that have a copy elsewhere, and its Unix time in ms.
   std::vector<std::pair<const jobs::Volume*, int64_t>> copied;
 };
+
+// Returns a warning that the copy `predicate`, and advises `jaco volume VERB`.
+Problem VolumeProblem(const jobs::JobTables& tables, const jobs::Volume& copy,
+                      const char* code, absl::string_view verb,
+                      absl::string_view predicate);
 
 // The result is valid until the tables change.
 VolumeSafety AssessVolumeSafety(const jobs::JobTables& tables, int64_t now_ms);
