@@ -1,6 +1,6 @@
 #include "jaco/compose/cli/route_changes.h"
 
-#include <algorithm>
+#include <compare>
 #include <set>
 #include <string>
 #include <vector>
@@ -17,27 +17,35 @@ struct RoutedPath {
   std::string match;
   bool is_open = false;  // True if it lets everyone through to a service.
 
-  bool operator==(const RoutedPath&) const = default;
+  auto operator<=>(const RoutedPath&) const = default;
   std::string name() const { return domain + path; }
 };
 
-std::vector<RoutedPath> RoutedPathsOf(const cmd::Json& job) {
-  std::vector<RoutedPath> paths;
+using RoutedPaths = std::set<RoutedPath>;
+
+RoutedPaths RoutedPathsOf(const cmd::Json& job) {
+  RoutedPaths paths;
   for (const cmd::Json& group : job["TaskGroups"].Items()) {
     for (const cmd::Json& route : group["Routes"].Items()) {
-      paths.push_back({route["Domain"].Text(), route["Path"].Text(),
-                       route["Match"].Text(),
-                       route["BasicAuth"].IsNull() && route["Allow"].IsNull() &&
-                           route["Redirect"].IsNull()});
+      paths.insert({route["Domain"].Text(), route["Path"].Text(),
+                    route["Match"].Text(),
+                    route["BasicAuth"].IsNull() && route["Allow"].IsNull() &&
+                        route["Redirect"].IsNull()});
     }
   }
   return paths;
 }
 
-bool HasPathOf(const std::vector<RoutedPath>& paths, const RoutedPath& route) {
-  return std::ranges::any_of(paths, [&](const RoutedPath& one) {
-    return one.domain == route.domain && one.path == route.path;
-  });
+// Returns the first route for the same domain and path, or else the next one.
+RoutedPaths::const_iterator FirstFrom(const RoutedPaths& paths,
+                                      const RoutedPath& route) {
+  return paths.lower_bound({.domain = route.domain, .path = route.path});
+}
+
+bool HasPathOf(const RoutedPaths& paths, const RoutedPath& route) {
+  const auto found = FirstFrom(paths, route);
+  return found != paths.end() && found->domain == route.domain &&
+         found->path == route.path;
 }
 
 }  // namespace
@@ -67,13 +75,14 @@ std::vector<std::string> DescribeOpenedRoutes(const ComposedJob& composed,
   for (const RoutedPath& route : after) {
     if (!route.is_open || !composed.label_domains.contains(route.domain))
       continue;
-    if (std::ranges::count(before, route) == 0) opened.insert(route.name());
+    if (!before.contains(route)) opened.insert(route.name());
+    if (route.match == "exact") continue;
     // An open route gets the requests of a removed one for a longer path.
-    for (const RoutedPath& old : before) {
-      if (!old.is_open && old.domain == route.domain &&
-          route.match != "exact" && old.path.starts_with(route.path) &&
-          !HasPathOf(after, old))
-        opened.insert(old.name());
+    for (auto old = FirstFrom(before, route);
+         old != before.end() && old->domain == route.domain &&
+         old->path.starts_with(route.path);
+         ++old) {
+      if (!old->is_open && !HasPathOf(after, *old)) opened.insert(old->name());
     }
   }
   if (opened.empty()) return {};
