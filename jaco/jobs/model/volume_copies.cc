@@ -76,6 +76,18 @@ const CopyStatus& StatusOf(const CopyStatuses& statuses, CopyKind kind,
   return CopyStatus::default_instance();
 }
 
+CopyStatus& MutableStatusOf(CopyStatuses& statuses, CopyKind kind,
+                            const std::string& repository) {
+  for (CopyStatus& status : statuses) {
+    if (status.kind() == kind && status.repository() == repository)
+      return status;
+  }
+  CopyStatus& added = *statuses.Add();
+  added.set_kind(kind);
+  added.set_repository(repository);
+  return added;
+}
+
 uint32_t ShortBackupId(absl::string_view id) {
   uint32_t value = 0;
   return absl::SimpleHexAtoi(id.substr(0, 8), &value) ? value : 0;

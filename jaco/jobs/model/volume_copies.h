@@ -88,6 +88,9 @@ using CopyStatuses = google::protobuf::RepeatedPtrField<CopyStatus>;
 // Returns an empty status if no such operation has finished.
 const CopyStatus& StatusOf(const CopyStatuses& statuses, CopyKind kind,
                            absl::string_view repository = "");
+// Adds the status if there is none.
+CopyStatus& MutableStatusOf(CopyStatuses& statuses, CopyKind kind,
+                            const std::string& repository = "");
 
 inline bool IsDamaged(const BackupRepository& repository) {
   return StatusOf(repository.statuses(), COPY_KIND_PRUNE).is_damaged();

@@ -120,7 +120,7 @@ void RestoreInNamespace(OperationRunner& runner, boost::json::object request,
   while (page) {
     request["Listing"] = (*page)["ID"].Text();
     if (!all || !(*page)["More"].IsTrue()) return runner.Run(request);
-    runner.RunAndWait(request);
+    runner.Run(request, /*always_waits=*/true);
     page = runner.List(request);
   }
 }

@@ -101,33 +101,30 @@ absl::StatusOr<int64_t> ParseCopyInterval(const std::string& text) {
 
 // `After` lets the server recognize a repetition whose first attempt was
 // carried out, so that a volume does not move twice.
-void OperationRunner::Run(boost::json::object request) {
+void OperationRunner::Run(boost::json::object request, bool always_waits) {
   const auto known = client_.Get(kOperationsPath);
   if (!known) return Follow(std::nullopt);
   int64_t after = 0;
   for (const cmd::Json& one : known->Items())
     after = std::max(after, one["CreateIndex"].Number());
   request["After"] = after;
-  Follow(client_.Put(kOperationsPath, boost::json::serialize(request)));
+  Follow(client_.Put(kOperationsPath, boost::json::serialize(request)),
+         always_waits);
 }
 
-void OperationRunner::RunAndWait(boost::json::object request) {
-  const bool was_detached = std::exchange(detach_, false);
-  Run(std::move(request));
-  detach_ = was_detached;
-}
-
-void OperationRunner::Follow(const std::optional<cmd::Json>& response) {
+void OperationRunner::Follow(const std::optional<cmd::Json>& response,
+                             bool always_waits) {
+  const bool waits = always_waits || !detach_;
   failed_ = failed_ || !response;
   if (!response) return;
   for (const cmd::Json& note : (*response)["Notes"].Items()) Note(note.Text());
   for (const cmd::Json& started : (*response)["Operations"].Items()) {
-    if (client_.wants_table() && (detach_ || IsOperationActive(started)))
+    if (client_.wants_table() && (!waits || IsOperationActive(started)))
       client_.Say(cmd::Line("Started the ", OperationLabel(started),
                             " (operation ", cmd::ShortId(started["ID"]), ")."));
-    const auto operation = detach_ ? started : Await(started);
+    const auto operation = waits ? Await(started) : started;
     if (operation) operations_.push_back(operation->Serialize());
-    if (!detach_ && CheckDone(operation) && client_.wants_table())
+    if (waits && CheckDone(operation) && client_.wants_table())
       client_.Say(OperationSummary(*operation));
     if (operation && !(*operation)["Warning"].Text().empty())
       client_.session().Tell(

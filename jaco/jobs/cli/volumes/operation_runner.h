@@ -33,11 +33,11 @@ class OperationRunner {
       : client_(*client), detach_(detach) {}
 
   // Sends a request to /v1/volumes/operations, and follows its operations.
-  void Run(boost::json::object request);
-  // Like Run, but waits for the operations even if detached.
-  void RunAndWait(boost::json::object request);
+  // With `always_waits`, it waits for them even if detached.
+  void Run(boost::json::object request, bool always_waits = false);
   // Follows the operations of a response, or of a request that has failed.
-  void Follow(const std::optional<cmd::Json>& response);
+  void Follow(const std::optional<cmd::Json>& response,
+              bool always_waits = false);
   // Runs a list operation, even if detached. Returns the finished operation.
   std::optional<cmd::Json> List(boost::json::object request);
   void Note(const std::string& sentence);
@@ -57,7 +57,7 @@ class OperationRunner {
   bool CheckDone(const std::optional<cmd::Json>& operation);
 
   JobClient& client_;
-  bool detach_;
+  const bool detach_;
   std::vector<std::string> operations_;  // In JSON.
   std::vector<std::string> notes_;
   bool failed_ = false;

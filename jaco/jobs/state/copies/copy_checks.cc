@@ -94,16 +94,13 @@ void NoteDataRead(const VolumeOperation& check, JobTables& tables) {
   const BackupRepository* known = tables.FindRepository(check.repository());
   if (known == nullptr) return;
   BackupRepository repository = *known;
-  CopyStatuses& statuses = *repository.mutable_statuses();
-  const auto found = absl::c_find_if(statuses, [](const CopyStatus& one) {
-    return one.kind() == COPY_KIND_PRUNE;
-  });
-  CopyStatus& status = found == statuses.end() ? *statuses.Add() : *found;
-  status.set_kind(COPY_KIND_PRUNE);
-  if (status.parts_read() == 0 || !check.is_partial())
+  CopyStatus& status =
+      MutableStatusOf(*repository.mutable_statuses(), COPY_KIND_PRUNE);
+  const bool has_read_part = check.result().has_read_part();
+  if (status.parts_read() == 0 || !has_read_part)
     status.set_parts_unix_ms(check.create_unix_ms());
-  status.set_parts_read(
-      check.is_partial() ? (status.parts_read() + 1) % kCheckParts : 0);
+  status.set_parts_read(has_read_part ? (status.parts_read() + 1) % kCheckParts
+                                      : 0);
   if (status.parts_read() == 0) status.set_read_unix_ms(status.parts_unix_ms());
   tables.Put(std::move(repository));
 }
@@ -163,7 +160,6 @@ std::string CopyChange::NoteLostBackups(const VolumeOperation& check) {
 void CopyChange::OnChecked(VolumeOperation operation) {
   if (operation.phase() == VolumeOperation::PHASE_FINISHING)
     return End(std::move(operation), VolumeOperation::PHASE_DONE);
-  operation.set_is_partial(operation.result().has_read_part());
   NoteDataRead(operation, tables_);
   const std::string error = NoteLostBackups(operation);
   operation.mutable_result()->clear_snapshots();

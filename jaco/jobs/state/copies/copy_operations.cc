@@ -57,13 +57,8 @@ bool AreRivalsOutOfUse(const JobTables& tables,
 
 void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
                    const std::string& repository, CopyStatuses& statuses) {
-  const auto known = absl::c_find_if(statuses, [&](const CopyStatus& one) {
-    return one.kind() == operation.kind() && one.repository() == repository;
-  });
-  CopyStatus& status = known == statuses.end() ? *statuses.Add() : *known;
+  CopyStatus& status = MutableStatusOf(statuses, operation.kind(), repository);
   const bool failed = operation.phase() == VolumeOperation::PHASE_FAILED;
-  status.set_kind(operation.kind());
-  status.set_repository(repository);
   status.set_error(operation.result().error());
   status.set_failure_unix_ms(failed ? now_ms : 0);
   status.set_is_damaged(
@@ -114,12 +109,10 @@ void NoteDamage(const VolumeOperation& operation, int64_t now_ms,
 
 // The status reserves the repository for servers; see WhyHostMayNotOpen.
 void NoteClusterBackups(const VolumeResult& listing, CopyStatuses& statuses) {
-  if (StatusOf(statuses, COPY_KIND_CLUSTER_BACKUP).kind() !=
-          COPY_KIND_CLUSTER_BACKUP &&
-      absl::c_any_of(listing.snapshots(), [](const VolumeSnapshot& one) {
+  if (absl::c_any_of(listing.snapshots(), [](const VolumeSnapshot& one) {
         return !one.id().empty() && !one.has_volume();
       }))
-    statuses.Add()->set_kind(COPY_KIND_CLUSTER_BACKUP);
+    MutableStatusOf(statuses, COPY_KIND_CLUSTER_BACKUP);
 }
 
 // A team's repository must not start out with the backups of others, nor a
