@@ -47,12 +47,6 @@ bool AwaitsRejoin(const Job& job, const Group& group, const Vacancy& vacancy) {
          IsSchedulable(host) && FirstUnmet(job, group, host) == kMissingDrivers;
 }
 
-bool HasRun(const Allocation& allocation) {
-  return std::ranges::any_of(allocation.tasks(), [](const TaskState& task) {
-    return task.start_unix_ms() != 0;
-  });
-}
-
 // Returns true if the replica has failed, as on a full disk, and would lose its
 // files on another node. It still follows a volume that has moved.
 bool RetriesOnItsNode(const JobTables& tables, const Job& job,
@@ -127,13 +121,11 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   const auto owner = FindPreviousOwner(
       tables, job, *FindGroup(job, group.name()), vacancy.slot);
   if (!owner) return hints;
-  // The slot's own data comes first, unless it is from before a renaming.
+  // The slot's own data comes first. A later owner on another node may have
+  // started empty, and a revert must not follow it.
   const auto own = tables.AllocationsIn(job.id(), group.name(), vacancy.slot);
-  const Allocation& other = *owner->allocation;
-  if (own.empty() || !KeepsData(tables.GroupOf(*own.back())) ||
-      (own.back()->create_index() < other.create_index() &&
-       FindGroup(tables.VersionOf(other).job(), group.name()) == nullptr))
-    hints.preferred = &tables.IndexOfHost(other.host_id());
+  if (own.empty() || !KeepsData(tables.GroupOf(*own.back())))
+    hints.preferred = &tables.IndexOfHost(owner->allocation->host_id());
   return hints;
 }
 

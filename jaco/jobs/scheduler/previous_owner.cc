@@ -1,9 +1,11 @@
 #include "jaco/jobs/scheduler/previous_owner.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mounts.h"
@@ -63,7 +65,19 @@ std::string PathGivenUp(const JobTables& tables, const Job& job,
   return "";
 }
 
+// An allocation that has never started a task has written nothing.
+bool HasOlderData(const Allocation& a, const Allocation& b) {
+  return std::pair(HasRun(a), a.create_index()) <
+         std::pair(HasRun(b), b.create_index());
+}
+
 }  // namespace
+
+bool HasRun(const Allocation& allocation) {
+  return std::ranges::any_of(allocation.tasks(), [](const TaskState& task) {
+    return task.start_unix_ms() != 0;
+  });
+}
 
 std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
                                                const Job& job,
@@ -81,10 +95,11 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
   for (const auto& [name, index] : tables.IndexOfJob(job.id()).groups) {
     if (name == group.name()) continue;
     for (const Allocation* other : tables.AllocationsIn(job.id(), name, slot)) {
-      if (owner && owner->allocation->create_index() > other->create_index())
-        continue;
+      if (owner && HasOlderData(*other, *owner->allocation)) continue;
       const bool is_older =
-          last != nullptr && other->create_index() < last->create_index();
+          last != nullptr && (HasOlderData(*other, *last) ||
+                              other->version_index() == last->version_index());
+      if (is_older && unused.empty()) continue;
       const Places taken = Without(
           is_older ? unused : wanted,
           FindGroup(tables.VersionOf(*other).job(), group.name()), slot);

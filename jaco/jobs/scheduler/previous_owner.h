@@ -14,6 +14,9 @@
 
 namespace jaco::jobs {
 
+// Returns true if the allocation has started a task.
+bool HasRun(const Allocation& allocation);
+
 struct PreviousOwner {
   const Allocation* allocation = nullptr;  // Its node still exists.
   std::string path;                        // On that node.
@@ -21,7 +24,8 @@ struct PreviousOwner {
 
 // Returns the newest allocation in the same slot of another group that has
 // written a path or a static volume which `job` gives to `group` instead.
-// Ignores what `group` has shared with it, or has written since.
+// Ignores what `group` has shared with it, or has written since. One that has
+// run counts as newer than any that has not.
 std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
                                                const Job& job,
                                                const Group& group,

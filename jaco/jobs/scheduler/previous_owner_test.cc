@@ -1,6 +1,7 @@
 // Tests groups that take over a path or a static volume of another group.
 
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
@@ -49,6 +50,25 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
     return tables.AllocationsIn("a", group, 0).back()->host_id();
   }
 
+  void MarkAsRun(const std::string& group) {
+    Allocation allocation = *tables.AllocationsIn("a", group, 0).back();
+    allocation.add_tasks()->set_start_unix_ms(1);
+    tables.Put(std::move(allocation));
+  }
+
+  // Runs "blue", and renames it to "g" while its node is ineligible. Returns
+  // that node.
+  std::string RenameOntoAnotherNode() {
+    Launch(JobWith("blue", "/srv/data"));
+    MarkAsRun("blue");
+    const std::string first = NodeOf("blue");
+    Do("host_eligibility { host_id: '" + first + "' }");
+    Launch(JobWith("g", "/srv/data"));
+    EXPECT_NE(NodeOf("g"), first);
+    Do("host_eligibility { host_id: '" + first + "' eligible: true }");
+    return first;
+  }
+
   bool WarnsOfData(const Job& job) const {
     return ::testing::Matches(Contains(
         HasSubstr("without the data that group \"g\" has in /srv/data on")))(
@@ -67,15 +87,19 @@ TEST_F(PreviousOwnerTest, ARenamedGroupGoesToTheNodeOfItsData) {
   }
 }
 
-TEST_F(PreviousOwnerTest, AGroupThatGetsItsNameBackGoesToTheNewerData) {
+TEST_F(PreviousOwnerTest, ARevertedGroupReturnsToItsOwnData) {
+  const std::string first = RenameOntoAnotherNode();
+  EXPECT_FALSE(WarnsOfData(JobWith("blue", "/srv/data")));
+  MarkAsRun("g");
+  EXPECT_TRUE(WarnsOfData(JobWith("blue", "/srv/data")));
   Launch(JobWith("blue", "/srv/data"));
-  const std::string first = NodeOf("blue");
-  Do("host_eligibility { host_id: '" + first + "' }");
-  Launch(JobWith("green", "/srv/data"));
-  ASSERT_NE(NodeOf("green"), first);
-  Do("host_eligibility { host_id: '" + first + "' eligible: true }");
-  Launch(JobWith("blue", "/srv/data"));
-  EXPECT_EQ(NodeOf("blue"), NodeOf("green"));
+  EXPECT_EQ(NodeOf("blue"), first);
+}
+
+TEST_F(PreviousOwnerTest, AGroupThatNeverStartedHasNoData) {
+  const std::string first = RenameOntoAnotherNode();
+  Launch(JobWith("red", "/srv/data"));
+  EXPECT_EQ(NodeOf("red"), first);
 }
 
 TEST_F(PreviousOwnerTest, AnUnrelatedPathDoesNotChooseTheNode) {
