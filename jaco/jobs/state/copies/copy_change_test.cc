@@ -529,6 +529,16 @@ TEST_F(LostBackupsTest, ACheckDoesNotClearDamageThatIsFoundMeanwhile) {
   }
 }
 
+TEST_F(LostBackupsTest, ACheckDoesNotClearDamageThatAnotherHasFound) {
+  StartCheck();
+  const std::string first = operation_;
+  StartCheck();
+  FinishStep("error: 'pack 1' found_damage: true");
+  EXPECT_EQ(tables.FindOperation(first)->phase(),
+            VolumeOperation::PHASE_FAILED);
+  EXPECT_TRUE(IsDamaged(*tables.FindRepository("r")));
+}
+
 TEST_F(LostBackupsTest, ARequestedCheckReplacesAScheduledOneUntilItPrunes) {
   StartCheck("scheduled: true");
   const std::string scheduled = operation_;

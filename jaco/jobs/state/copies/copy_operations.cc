@@ -70,20 +70,21 @@ void SetCopyStatus(const VolumeOperation& operation, int64_t now_ms,
 }
 
 constexpr char kDamageFound[] =
-    "a backup or restore has found missing or corrupt data, so backups may be "
-    "lost";
+    "a backup, restore or check has found missing or corrupt data, so backups "
+    "may be lost";
 
 // Returns the running checks that must not pass, because they may have read or
 // skipped the data that `finder` has found to be corrupt.
 std::vector<VolumeOperation> ChecksThatMissDamage(
     const JobTables& tables, const VolumeOperation& finder) {
   std::vector<VolumeOperation> checks;
-  if (finder.kind() == COPY_KIND_PRUNE || !finder.result().found_damage())
-    return checks;
+  if (!finder.result().found_damage()) return checks;
   for (const auto& [id, one] : tables.copies().active) {
-    if (one->kind() == COPY_KIND_PRUNE &&
-        one->repository() == finder.repository())
-      checks.push_back(*one);
+    if (one->kind() != COPY_KIND_PRUNE || id == finder.id() ||
+        one->repository() != finder.repository())
+      continue;
+    // Its own failure must not fail `finder` in turn.
+    checks.emplace_back(*one).mutable_result()->clear_found_damage();
   }
   return checks;
 }
@@ -216,8 +217,13 @@ std::string CopyChange::ObstacleTo(const VolumeOperation& operation) const {
 }
 
 void CopyChange::AdvanceAll() {
-  const auto& active = tables_.copies().active;
-  for (auto it = active.begin(); it != active.end();) Advance(*(it++)->second);
+  // One operation's failure can end others.
+  std::vector<std::string> ids;
+  for (const auto& [id, one] : tables_.copies().active) ids.emplace_back(id);
+  for (const std::string& id : ids) {
+    const VolumeOperation* one = tables_.FindOperation(id);
+    if (one != nullptr && IsActive(*one)) Advance(*one);
+  }
 }
 
 void CopyChange::Advance(const VolumeOperation& known) {
