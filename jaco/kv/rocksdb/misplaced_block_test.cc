@@ -187,13 +187,15 @@ class MisplacedOldBlockTest : public ::testing::Test {
     JACO_CHECK(
         rocksdb::DB::Open(options, "keys", families, &handles, &opened).ok());
     const std::unique_ptr<rocksdb::DB> db(opened);
-    rocksdb::ColumnFamilyMetaData latest;
-    db->GetColumnFamilyMetaData(handles[1], &latest);
     rocksdb::CompactionOptions compaction;
     compaction.compression = rocksdb::kNoCompression;
-    JACO_CHECK(db->CompactFiles(compaction, handles[1],
-                                {latest.levels[0].files.at(0).name}, 1)
-                   .ok());
+    for (rocksdb::ColumnFamilyHandle* handle : {handles[0], handles[1]}) {
+      rocksdb::ColumnFamilyMetaData family;
+      db->GetColumnFamilyMetaData(handle, &family);
+      JACO_CHECK(db->CompactFiles(compaction, handle,
+                                  {family.levels[0].files.at(0).name}, 1)
+                     .ok());
+    }
     for (rocksdb::ColumnFamilyHandle* handle : handles)
       JACO_CHECK(db->DestroyColumnFamilyHandle(handle).ok());
   }
@@ -230,11 +232,13 @@ TEST_F(MisplacedOldBlockTest, ADefragmentationAddsTheChecksums) {
     return std::ranges::count(db->TableFiles(), "",
                               &storage::TableFile::checksum);
   };
-  ASSERT_EQ(count_old_files(), 1);
+  ASSERT_EQ(count_old_files(), 2);
   Defragmenter defragmenter(Family::kLatest, Family::kIndex);
   defragmenter.Restart();
   ASSERT_EQ(defragmenter.Step(*db, 1 << 30, /*oldest=*/0, {}),
             absl::OkStatus());
+  EXPECT_EQ(count_old_files(), 1);  // That of the metadata.
+  ASSERT_EQ(db->Defragment(), absl::OkStatus());
   EXPECT_EQ(count_old_files(), 0);
 }
 

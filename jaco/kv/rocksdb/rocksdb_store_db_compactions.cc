@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/base/rare.h"
@@ -118,6 +119,11 @@ absl::Status KvDatabase::Defragment() {
     if (status.ok()) status = Rewrite(family);
   }
   drop_old_->ForgetValues(false);
+  // A file of release 0.3.0 or older is rewritten once, to get its checksums.
+  if (status.ok() && absl::c_any_of(TableFiles(), [](const auto& file) {
+        return file.checksum.empty();
+      }))
+    status = Rewrite(Family::kMeta);
   CountBytes(*db_);
   return status;
 }
