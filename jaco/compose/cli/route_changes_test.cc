@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -20,7 +21,7 @@ std::string Opened(const std::string& before, const std::string& after) {
     return *cmd::Json::Parse(R"({"TaskGroups":[{"Routes":[)" + routes + "]}]}");
   };
   ComposedJob composed;
-  composed.label_domains = {"a.test"};
+  composed.label_domains = {"a.test", "*.a.test"};
   return absl::StrJoin(DescribeOpenedRoutes(composed, job(before), job(after)),
                        "\n");
 }
@@ -36,6 +37,31 @@ TEST(RouteChangesTest, NamesAPathThatLosesItsGuardToABroaderRoute) {
   const std::string both = std::string(kRoot) + "," + kAdmin;
   EXPECT_EQ(Opened(both, both), "");
   EXPECT_THAT(Opened(both, kRoot), HasSubstr("make a.test/admin reachable"));
+}
+
+TEST(RouteChangesTest, ChoosesRoutesAsTheIngressDoes) {
+  const auto with_guard = [](const char* open, const char* path,
+                             const char* match) {
+    return absl::StrCat(open, R"(,{"Domain":"a.test","Allow":["::1"],"Path":")",
+                        path, R"(","Match":")", match, R"("})");
+  };
+  const std::string admin = with_guard(kRoot, "/admin", "");
+  EXPECT_THAT(Opened(admin, with_guard(kRoot, "/admin", "exact")),
+              HasSubstr("make a.test/admin/* reachable"));
+  EXPECT_THAT(Opened(with_guard(kRoot, "/admin", "prefix"), admin),
+              HasSubstr("make a.test/admin* reachable"));
+  EXPECT_EQ(Opened(with_guard(kRoot, "/admin/x", ""), admin), "");
+  constexpr char kApi[] =
+      R"({"Domain":"a.test","Path":"/api","Match":"prefix"})";
+  EXPECT_THAT(Opened(with_guard(kApi, "/api", "exact"), kApi),
+              HasSubstr("make a.test/api reachable"));
+}
+
+TEST(RouteChangesTest, NamesADomainThatFallsToAWildcard) {
+  const std::string any = R"({"Domain":"*.a.test"})";
+  EXPECT_THAT(
+      Opened(any + R"(,{"Domain":"admin.a.test","Allow":["::1"]})", any),
+      HasSubstr("make admin.a.test reachable"));
 }
 
 TEST(RouteChangesTest, NamesAnExactPathThatBecomesAPrefix) {
