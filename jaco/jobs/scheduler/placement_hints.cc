@@ -124,7 +124,9 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   // The slot's own data comes first. A later owner on another node may have
   // started empty, and a revert must not follow it.
   const auto own = tables.AllocationsIn(job.id(), group.name(), vacancy.slot);
-  if (own.empty() || !KeepsData(tables.GroupOf(*own.back())))
+  const auto has_run = [](const Allocation* one) { return HasRun(*one); };
+  if (own.empty() || !KeepsData(tables.GroupOf(*own.back())) ||
+      (has_run(owner->allocation) && std::ranges::none_of(own, has_run)))
     hints.preferred = &tables.IndexOfHost(owner->allocation->host_id());
   return hints;
 }

@@ -86,7 +86,10 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
   const Places wanted = WrittenPlaces(&group, slot);
   if (wanted.empty()) return std::nullopt;
   const auto own = tables.AllocationsIn(job.id(), group.name(), slot);
-  const Allocation* last = own.empty() ? nullptr : own.back();
+  const Allocation* last = nullptr;
+  for (const Allocation* one : own) {
+    if (last == nullptr || !HasOlderData(*one, *last)) last = one;
+  }
   const Places unused =
       last == nullptr ? wanted : Without(wanted, &tables.GroupOf(*last), slot);
   // This keeps an ordinary update from looking at every other group.

@@ -102,6 +102,13 @@ TEST_F(PreviousOwnerTest, AGroupThatNeverStartedHasNoData) {
   EXPECT_EQ(NodeOf("red"), first);
 }
 
+TEST_F(PreviousOwnerTest, ARenameThatNeverStartedCanBeRepeated) {
+  const std::string first = RenameOntoAnotherNode();
+  Launch(JobWith("blue", "/srv/data"));
+  Launch(JobWith("g", "/srv/data"));
+  EXPECT_EQ(NodeOf("g"), first);
+}
+
 TEST_F(PreviousOwnerTest, AnUnrelatedPathDoesNotChooseTheNode) {
   Launch(JobWith("g", "/srv/data"));
   Launch(JobWith("db", "/srv/other"));
