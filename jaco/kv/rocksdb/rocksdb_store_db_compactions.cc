@@ -14,7 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/base/rare.h"
@@ -31,6 +30,16 @@ namespace {
 
 // The maximum size of the metadata that is rewritten. That takes a few seconds.
 constexpr uint64_t kMetadataRewriteBytesMax = uint64_t{512} << 20;
+
+// Returns true if release 0.3.0 or older has written one of the files.
+bool LacksChecksums(const rocksdb::ColumnFamilyMetaData& family) {
+  for (const rocksdb::LevelMetaData& level : family.levels) {
+    for (const rocksdb::SstFileMetaData& file : level.files) {
+      if (file.file_checksum.empty()) return true;
+    }
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -119,10 +128,9 @@ absl::Status KvDatabase::Defragment() {
     if (status.ok()) status = Rewrite(family);
   }
   drop_old_->ForgetValues(false);
-  // A file of release 0.3.0 or older is rewritten once, to get its checksums.
-  if (status.ok() && absl::c_any_of(TableFiles(), [](const auto& file) {
-        return file.checksum.empty();
-      }))
+  rocksdb::ColumnFamilyMetaData metadata;
+  db_->GetColumnFamilyMetaData(handle(Family::kMeta), &metadata);
+  if (status.ok() && LacksChecksums(metadata) && HasRoomFor(metadata.size))
     status = Rewrite(Family::kMeta);
   CountBytes(*db_);
   return status;
