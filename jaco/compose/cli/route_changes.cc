@@ -1,6 +1,7 @@
 #include "jaco/compose/cli/route_changes.h"
 
-#include <algorithm>
+#include <compare>
+#include <cstddef>
 #include <map>
 #include <set>
 #include <string>
@@ -18,27 +19,30 @@ struct RoutedPath {
   std::string match;
   bool is_open = false;  // True if it lets everyone through to a service.
 
-  bool operator==(const RoutedPath&) const = default;
+  auto operator<=>(const RoutedPath&) const = default;
   std::string name() const { return domain + path; }
 };
 
-std::vector<RoutedPath> RoutedPathsOf(const cmd::Json& job) {
-  std::vector<RoutedPath> paths;
+using RoutedPaths = std::set<RoutedPath>;
+
+RoutedPaths RoutedPathsOf(const cmd::Json& job) {
+  RoutedPaths paths;
   for (const cmd::Json& group : job["TaskGroups"].Items()) {
     for (const cmd::Json& route : group["Routes"].Items()) {
-      paths.push_back({route["Domain"].Text(), route["Path"].Text(),
-                       route["Match"].Text(),
-                       route["BasicAuth"].IsNull() && route["Allow"].IsNull() &&
-                           route["Redirect"].IsNull()});
+      paths.insert({route["Domain"].Text(), route["Path"].Text(),
+                    route["Match"].Text(),
+                    route["BasicAuth"].IsNull() && route["Allow"].IsNull() &&
+                        route["Redirect"].IsNull()});
     }
   }
   return paths;
 }
 
-bool HasPathOf(const std::vector<RoutedPath>& paths, const RoutedPath& route) {
-  return std::ranges::any_of(paths, [&](const RoutedPath& one) {
-    return one.domain == route.domain && one.path == route.path;
-  });
+bool HasPathOf(const RoutedPaths& paths, const RoutedPath& route) {
+  const auto found =
+      paths.lower_bound({.domain = route.domain, .path = route.path});
+  return found != paths.end() && found->domain == route.domain &&
+         found->path == route.path;
 }
 
 // Chooses routes as the ingress does: by the longest prefix of the request's
@@ -47,7 +51,7 @@ class RouteTable {
  public:
   using Prefixes = std::map<std::string, RoutedPath>;
 
-  explicit RouteTable(const std::vector<RoutedPath>& routes) {
+  explicit RouteTable(const RoutedPaths& routes) {
     for (const RoutedPath& route : routes) {
       Prefixes& prefixes = domains_[route.domain];
       if (route.match == "exact") {
@@ -116,8 +120,7 @@ std::vector<std::string> DescribeOpenedRoutes(const ComposedJob& composed,
            composed.label_domains.contains(route->domain);
   };
   for (const RoutedPath& route : after) {
-    if (opens(&route) && std::ranges::count(before, route) == 0)
-      opened.insert(route.name());
+    if (opens(&route) && !before.contains(route)) opened.insert(route.name());
   }
   // An open route gets the requests that a guarded one no longer takes.
   const RouteTable old_table(before);
