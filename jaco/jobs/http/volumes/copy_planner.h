@@ -84,6 +84,7 @@ class CopyPlanner {
   absl::StatusOr<Restored> ChooseBackup() const;
   const VolumeSnapshot* BackupBeside(const VolumeSnapshot& first,
                                      const std::string& name, bool exact) const;
+  absl::Status CheckListingIsFor(const Volume* current) const;
   absl::Status RestoreOne();
   void RestoreAll();
   bool NeedsRestore(const Restored& one);

@@ -57,16 +57,20 @@ class CopyRoutesTest : public net::JobRoutesTest {
                         "' } }");
   }
   void AddListing(const std::string& backups) {
-    PutRow(VolumeOperation(),
-           "id: 'list' kind: COPY_KIND_LIST phase: PHASE_DONE name_space: "
-           "'default' repository: 'r' result {" +
-               backups + "}");
+    PutRow(
+        VolumeOperation(),
+        "id: 'list' kind: COPY_KIND_LIST phase: PHASE_DONE name_space: "
+        "'default' repository: 'r' lists_connected: true items { name: 'db' } "
+        "items { name: 'web' } result {" +
+            backups + "}");
   }
 
   // The page begins after "db".
   void AddLaterPage(const std::string& backups) {
     AddListing(backups);
-    PutRow(*jobs_.rows.FindOperation("list"), "page_start: 'db'");
+    VolumeOperation listing = *jobs_.rows.FindOperation("list");
+    listing.clear_items();
+    PutRow(listing, "page_start: 'db'");
   }
 
   void Grant(uint64_t granted, const char* name_space = "default") {
@@ -498,12 +502,17 @@ TEST_F(CopyRoutesTest, RestoringAllReportsAnIncompleteListing) {
       HasSubstr("too many volumes"));
 }
 
-TEST_F(CopyRoutesTest, ARestoreOfAnAbsentVolumeNeedsItsConnectedVolumes) {
+TEST_F(CopyRoutesTest, ARestoreNeedsAListingWithTheConnectedVolumes) {
   constexpr char kAlone[] = R"(,"Alone":true)";
   EXPECT_THAT(Start("list", "web"), HasSubstr("lists_connected"));
   EXPECT_THAT(Start("list", "web", kAlone), Not(HasSubstr("lists_connected")));
-  AddListing(Saved("1", "web", "a") + " snapshots {}");
-  EXPECT_THAT(Start("restore", "web"), HasSubstr("the listing lacks"));
+  AddListing(Saved("2", "db", "a") + Saved("1", "web", "a"));
+  VolumeOperation listing = *jobs_.rows.FindOperation("list");
+  listing.clear_lists_connected();
+  listing.mutable_items()->DeleteSubrange(0, 1);
+  PutRow(listing, "");
+  for (const char* name : {"db", "web"})
+    EXPECT_THAT(Start("restore", name), HasSubstr("the listing lacks"));
   EXPECT_THAT(Start("restore", "web", kAlone), HasSubstr(R"(snapshot: "1")"));
 }
 

@@ -152,11 +152,6 @@ absl::Status CopyPlanner::FindBackups() {
                      request_.name_space,
                      " for one listing; request it with Paged, or "
                      "restore the rest by name with --alone")));
-  if (!request_.all && !request_.alone && is_listing_incomplete_ &&
-      listing.items().empty())
-    return Refusal(ErrorCode::kValidationFailed,
-                   "may have connected volumes that the listing lacks, because "
-                   "it is incomplete; request a listing for this Volume");
   // A later volume of the same name, which may be empty, has its own backups.
   const std::set<std::string> origins = OriginsInUse(tables_, backups_);
   absl::c_stable_partition(backups_, [&](const VolumeSnapshot* one) {
@@ -235,10 +230,29 @@ const VolumeSnapshot* CopyPlanner::BackupBeside(const VolumeSnapshot& first,
              : nearest;
 }
 
+// Any other listing may have only some of the volumes of a backup.
+absl::Status CopyPlanner::CheckListingIsFor(const Volume* current) const {
+  const VolumeOperation& listing = **FindListing();
+  const auto has = [&](const std::string& name) {
+    return absl::c_any_of(
+        listing.items(), [&](const auto& item) { return item.name() == name; });
+  };
+  if (request_.alone || (listing.lists_connected() && has(name_)) ||
+      (current != nullptr &&
+       absl::c_all_of(Together(*current),
+                      [&](const Volume* one) { return has(one->name()); })))
+    return absl::OkStatus();
+  return Refusal(ErrorCode::kValidationFailed,
+                 "may have connected volumes that the listing lacks; request a "
+                 "new listing with the same Volume and Alone");
+}
+
 absl::Status CopyPlanner::RestoreOne() {
   const auto first = ChooseBackup();
   if (!first.ok()) return first.status();
   const Volume* const current = first->current;
+  if (absl::Status status = CheckListingIsFor(current); !status.ok())
+    return status;
   std::vector<Restored> set = {*first};
   if (current == nullptr) {
     for (const VolumeSnapshot* one : backups_) {
