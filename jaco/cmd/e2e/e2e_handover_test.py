@@ -35,9 +35,10 @@ class HandoverTest(ContainersTest):
 
   def test_a_waiting_service_stops_before_its_successor_writes(self) -> None:
     require_programs('wg', 'dnsmasq')
-    self.begin(agent_allow_host_paths='true')
-    # A path inside the project would become a volume.
+    # A path inside the project would become a volume. This one is made before
+    # the node, so that it is removed after its writer has stopped.
     path = self.enterContext(tempfile.TemporaryDirectory())
+    self.begin(agent_allow_host_paths='true')
     os.mkdir(f'{path}/inner')
     for stack, before, after in (
         ('named', 'data:/data', 'data:/data'),
