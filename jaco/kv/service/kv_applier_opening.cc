@@ -43,15 +43,17 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
   }
   if (status.ok()) must_set_aside_ = false;
   if (status.ok()) status = OpenRows(fs, batch);
+  if (status.ok()) {
+    const absl::StatusOr<bool> unconfirmed = dir_.IsUnconfirmed(fs);
+    status = unconfirmed.status();
+    batch.unconfirmed = unconfirmed.value_or(true);
+  }
   if (absl::IsResourceExhausted(status)) {
     batch.note = std::string(status.message());
     backend_ = nullptr;
     return absl::OkStatus();
   }
   if (!status.ok()) return status;
-  const absl::StatusOr<bool> unconfirmed = dir_.IsUnconfirmed(fs);
-  if (!unconfirmed.ok()) return unconfirmed.status();
-  batch.unconfirmed = *unconfirmed;
   absl::StatusOr<std::unique_ptr<kv::Machine>> machine =
       kv::Machine::Open(backend_->rows());
   if (!machine.ok()) return machine.status();

@@ -86,6 +86,22 @@ TEST(KvApplierOpeningTest, RetriesSettingTheStoreAsideAfterAFullDisk) {
   EXPECT_TRUE(*fs.Exists("/data/keys.diverged"));
 }
 
+TEST(KvApplierOpeningTest, AFullDiskAtAnyStepOnlyDelaysTheOpening) {
+  for (uint64_t step = 1;; ++step) {
+    sim::SimFileSystem fs(Prng(1));
+    ASSERT_TRUE(fs.CreateDirectory("/data").ok());
+    const uint64_t failing = fs.operations() + step;
+    fs.FailAt(failing, sim::SimFileSystem::Fault::kNoSpace);
+    KvApplier applier({"/data"}, kv::MemoryBackendFactory(8));
+    ApplyBatch first{.opening = ApplyBatch::Opening::kOpen};
+    ASSERT_EQ(applier.Run(fs, first), absl::OkStatus()) << step;
+    if (fs.operations() < failing) break;
+    ApplyBatch retry{.opening = ApplyBatch::Opening::kOpen};
+    ASSERT_EQ(applier.Run(fs, retry), absl::OkStatus()) << step;
+    EXPECT_TRUE(retry.opened) << step;
+  }
+}
+
 ApplyBatch BatchWithOnePut(uint64_t index) {
   auto entry = std::make_shared<raft::Entry>();
   entry->id.index = raft::LogIndex(index);
