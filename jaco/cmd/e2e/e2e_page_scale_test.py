@@ -14,6 +14,7 @@ from e2e_page_tools import ENTER, ToolsTest, log_line
 from harness.cases import job
 from harness.cluster import agreed_leader
 from harness.main import main
+from harness.server import agent_in
 from harness.wait import wait
 
 KEYS_PER_TRANSACTION = 125
@@ -196,8 +197,12 @@ class PageScaleTest(ToolsTest):
       self.click('Screen reader')
       self.see(f'{SIZES.lines - 1}', within='.xterm-accessibility-tree')
     self.open_shell(page)
+    old_agent = agent_in(self.node.agent_dir)
     with self.killed(self.node):
       self.see('The connection to the server was lost')
+    # The new server replaces its agent, which ends the old one's commands.
+    wait('a new agent',
+         lambda: agent_in(self.node.agent_dir) not in (None, old_agent))
     # Agents need a moment to find the leader again.
     files = page.replace('allocations', '/v1/client/fs/ls')
     wait('the node responds',
