@@ -84,6 +84,18 @@ bool IsGivenUp(const Group& group, const Allocation& previous) {
           (previous.cause() == CAUSE_RESCHEDULE && !HasRun(previous)));
 }
 
+// Returns true if `last` or one of its predecessors may have written the data
+// that the group keeps. A predecessor that has been garbage-collected may have.
+bool MayHaveWritten(const JobTables& tables, const Allocation& last) {
+  for (const Allocation* one = &last; one != nullptr;
+       one = tables.FindAllocation(one->previous_id())) {
+    if (!KeepsData(tables.GroupOf(*one))) return false;
+    if (HasRun(*one)) return true;
+    if (one->previous_id().empty()) return false;
+  }
+  return true;
+}
+
 Placer::Hints HintsFromOwnPast(const JobTables& tables,
                                const JobVersion& placed, const Group& group,
                                const Vacancy& vacancy) {
@@ -124,9 +136,8 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   // The slot's own data comes first. A later owner on another node may have
   // started empty, and a revert must not follow it.
   const auto own = tables.AllocationsIn(job.id(), group.name(), vacancy.slot);
-  const auto has_run = [](const Allocation* one) { return HasRun(*one); };
   if (own.empty() || !KeepsData(tables.GroupOf(*own.back())) ||
-      (has_run(owner->allocation) && std::ranges::none_of(own, has_run)))
+      (HasRun(*owner->allocation) && !MayHaveWritten(tables, *own.back())))
     hints.preferred = &tables.IndexOfHost(owner->allocation->host_id());
   return hints;
 }

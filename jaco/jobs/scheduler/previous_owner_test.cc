@@ -46,6 +46,11 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
     return job;
   }
 
+  static Job WithImage(Job job, const std::string& image) {
+    job.mutable_groups(0)->mutable_tasks(0)->set_image(image);
+    return job;
+  }
+
   std::string NodeOf(const std::string& group) const {
     return tables.AllocationsIn("a", group, 0).back()->host_id();
   }
@@ -107,6 +112,47 @@ TEST_F(PreviousOwnerTest, ARenameThatNeverStartedCanBeRepeated) {
   Launch(JobWith("blue", "/srv/data"));
   Launch(JobWith("g", "/srv/data"));
   EXPECT_EQ(NodeOf("g"), first);
+}
+
+TEST_F(PreviousOwnerTest, AHandoverToAnExistingGroupCanBeRepeated) {
+  Job both = JobWith("blue", "/srv/data");
+  *both.add_groups() = testing::JobOf("a", 1).groups(0);
+  Launch(both);
+  MarkAsRun("blue");
+  MarkAsRun("g");
+  const std::string first = NodeOf("blue");
+  Do("host_eligibility { host_id: '" + first + "' }");
+  Launch(JobWith("g", "/srv/data"));
+  EXPECT_NE(NodeOf("g"), first);
+  Do("host_eligibility { host_id: '" + first + "' eligible: true }");
+  Launch(WithImage(JobWith("g", "/srv/data"), "corrected"));
+  EXPECT_EQ(NodeOf("g"), first);
+}
+
+TEST_F(PreviousOwnerTest, AGroupKeepsItsNodeAfterItsLastRunIsCollected) {
+  Launch(JobWith("blue", "/srv/data"));
+  const std::string first = NodeOf("blue");
+  // A group with a count of 0 keeps its last allocation.
+  Job job = JobWith("g", "/srv/data");
+  *job.add_groups() = JobWith("blue", "/srv/data").groups(0);
+  job.mutable_groups(1)->set_count(0);
+  Do("host_eligibility { host_id: '" + first + "' }");
+  Launch(job);
+  Obey();
+  MarkAsRun("blue");
+  MarkAsRun("g");
+  const std::string second = NodeOf("g");
+  const std::string has_run = Newest("a").id();
+  ASSERT_NE(second, first);
+  Do("host_eligibility { host_id: '" + first + "' eligible: true }");
+
+  Launch(WithImage(job, "missing"));
+  Obey();
+  Do("garbage { allocations: '" + has_run + "' }");
+  ASSERT_EQ(tables.FindAllocation(has_run), nullptr);
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  Launch(WithImage(job, "corrected"));
+  EXPECT_EQ(NodeOf("g"), second);
 }
 
 TEST_F(PreviousOwnerTest, AnUnrelatedPathDoesNotChooseTheNode) {
