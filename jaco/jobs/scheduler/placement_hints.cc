@@ -84,16 +84,20 @@ bool IsGivenUp(const Group& group, const Allocation& previous) {
           (previous.cause() == CAUSE_RESCHEDULE && !HasRun(previous)));
 }
 
-// Returns true if `last` or one of its predecessors may have written the data
-// that the group keeps. A predecessor that has been garbage-collected may have.
-bool MayHaveWritten(const JobTables& tables, const Allocation& last) {
-  for (const Allocation* one = &last; one != nullptr;
-       one = tables.FindAllocation(one->previous_id())) {
-    if (!KeepsData(tables.GroupOf(*one))) return false;
-    if (HasRun(*one)) return true;
-    if (one->previous_id().empty()) return false;
-  }
-  return true;
+// Returns true if the allocation may have written data that its group keeps.
+// Nothing is known of a lost allocation's tasks, nor of a predecessor that has
+// been garbage-collected.
+bool MayHaveData(const JobTables& tables, const Allocation& allocation) {
+  const std::string& previous = allocation.previous_id();
+  return KeepsData(tables.GroupOf(allocation)) &&
+         (HasRun(allocation) || allocation.status() == CLIENT_STATUS_LOST ||
+          (!previous.empty() && tables.FindAllocation(previous) == nullptr));
+}
+
+// A group that hands its data over is stopped instead of updated. It must still
+// stay on its node, for a revert to find the data. `previous` may be null.
+bool WasWriter(const JobTables& tables, const Allocation* previous) {
+  return previous != nullptr && KeepsData(tables.GroupOf(*previous));
 }
 
 Placer::Hints HintsFromOwnPast(const JobTables& tables,
@@ -106,7 +110,8 @@ Placer::Hints HintsFromOwnPast(const JobTables& tables,
                                IsGivenUp(group, *previous)))) {
     hints.avoided = vacancy.previous.host;
   } else if (vacancy.cause == CAUSE_UPDATE ||
-             (vacancy.cause == CAUSE_MISSING && group.durable())) {
+             (vacancy.cause == CAUSE_MISSING &&
+              (group.durable() || WasWriter(tables, previous)))) {
     hints.preferred = vacancy.previous.host;
   }
   if (previous == nullptr && !vacancy.is_canary()) return hints;
@@ -136,8 +141,11 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   // The slot's own data comes first. A later owner on another node may have
   // started empty, and a revert must not follow it.
   const auto own = tables.AllocationsIn(job.id(), group.name(), vacancy.slot);
-  if (own.empty() || !KeepsData(tables.GroupOf(*own.back())) ||
-      (HasRun(*owner->allocation) && !MayHaveWritten(tables, *own.back())))
+  const auto may_have_data = [&](const Allocation* one) {
+    return MayHaveData(tables, *one);
+  };
+  if (own.empty() ||
+      (HasRun(*owner->allocation) && std::ranges::none_of(own, may_have_data)))
     hints.preferred = &tables.IndexOfHost(owner->allocation->host_id());
   return hints;
 }

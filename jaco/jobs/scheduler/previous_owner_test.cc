@@ -51,6 +51,20 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
     return job;
   }
 
+  static Job BlueBesideStatelessGroup() {
+    Job job = JobWith("blue", "/srv/data");
+    *job.add_groups() = testing::JobOf("a", 1).groups(0);
+    return job;
+  }
+
+  // A group with a count of 0 keeps its last allocation.
+  static Job WriterBesideStoppedBlue() {
+    Job job = JobWith("g", "/srv/data");
+    *job.add_groups() = JobWith("blue", "/srv/data").groups(0);
+    job.mutable_groups(1)->set_count(0);
+    return job;
+  }
+
   std::string NodeOf(const std::string& group) const {
     return tables.AllocationsIn("a", group, 0).back()->host_id();
   }
@@ -72,6 +86,43 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
     EXPECT_NE(NodeOf("g"), first);
     Do("host_eligibility { host_id: '" + first + "' eligible: true }");
     return first;
+  }
+
+  // Runs "blue", and then "g" in its place on another node. Returns that node.
+  std::string ReplaceBlueOnAnotherNode() {
+    Launch(JobWith("blue", "/srv/data"));
+    const std::string first = NodeOf("blue");
+    Do("host_eligibility { host_id: '" + first + "' }");
+    Launch(WriterBesideStoppedBlue());
+    Obey();
+    MarkAsRun("blue");
+    MarkAsRun("g");
+    EXPECT_NE(NodeOf("g"), first);
+    Do("host_eligibility { host_id: '" + first + "' eligible: true }");
+    return NodeOf("g");
+  }
+
+  // Runs "g", and gives its path to a "blue" on another node, while "g" stays
+  // in the job. Returns the allocation that has written the path.
+  Allocation HandOverToAnotherNode() {
+    Launch(JobWith("g", "/srv/data"));
+    const std::string id = Newest("a").id();
+    Job job = BlueBesideStatelessGroup();
+    *job.mutable_groups(0)->add_constraints() = testing::Parsed<Constraint>(
+        "left: '${node.unique.id}' operand: '!=' right: '" + NodeOf("g") + "'");
+    Launch(job);
+    Obey();
+    Allocation writer = *tables.FindAllocation(id);
+    writer.add_tasks()->set_start_unix_ms(1);
+    tables.Put(Allocation(writer));
+    MarkAsRun("g");
+    EXPECT_NE(NodeOf("blue"), writer.host_id());
+    return writer;
+  }
+
+  void Collect(const std::string& id) {
+    Do("garbage { allocations: '" + id + "' }");
+    EXPECT_EQ(tables.FindAllocation(id), nullptr);
   }
 
   bool WarnsOfData(const Job& job) const {
@@ -115,9 +166,7 @@ TEST_F(PreviousOwnerTest, ARenameThatNeverStartedCanBeRepeated) {
 }
 
 TEST_F(PreviousOwnerTest, AHandoverToAnExistingGroupCanBeRepeated) {
-  Job both = JobWith("blue", "/srv/data");
-  *both.add_groups() = testing::JobOf("a", 1).groups(0);
-  Launch(both);
+  Launch(BlueBesideStatelessGroup());
   MarkAsRun("blue");
   MarkAsRun("g");
   const std::string first = NodeOf("blue");
@@ -130,29 +179,48 @@ TEST_F(PreviousOwnerTest, AHandoverToAnExistingGroupCanBeRepeated) {
 }
 
 TEST_F(PreviousOwnerTest, AGroupKeepsItsNodeAfterItsLastRunIsCollected) {
-  Launch(JobWith("blue", "/srv/data"));
-  const std::string first = NodeOf("blue");
-  // A group with a count of 0 keeps its last allocation.
-  Job job = JobWith("g", "/srv/data");
-  *job.add_groups() = JobWith("blue", "/srv/data").groups(0);
-  job.mutable_groups(1)->set_count(0);
-  Do("host_eligibility { host_id: '" + first + "' }");
-  Launch(job);
+  const std::string node = ReplaceBlueOnAnotherNode();
+  const std::string has_run = Newest("a").id();
+  Launch(WithImage(WriterBesideStoppedBlue(), "missing"));
   Obey();
+  Collect(has_run);
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  Launch(WithImage(WriterBesideStoppedBlue(), "corrected"));
+  EXPECT_EQ(NodeOf("g"), node);
+}
+
+TEST_F(PreviousOwnerTest, AGroupKeepsItsNodeIfTheAgentForgetsThatItRan) {
+  const std::string node = ReplaceBlueOnAnotherNode();
+  const std::string forgotten = Newest("a").id();
+  Report(Newest("a"), "status: CLIENT_STATUS_LOST");
+  Settle();
+  ASSERT_NE(Newest("a").id(), forgotten);
+  EXPECT_EQ(NodeOf("g"), node);
+}
+
+TEST_F(PreviousOwnerTest, ARevertedHandoverReturnsToTheFirstData) {
+  const Allocation writer = HandOverToAnotherNode();
+  MarkAsRun("blue");
+  Launch(JobWith("g", "/srv/data"));
+  EXPECT_EQ(NodeOf("g"), writer.host_id());
+  Launch(WithImage(JobWith("g", "/srv/data"), "corrected"));
+  EXPECT_EQ(NodeOf("g"), writer.host_id());
+}
+
+TEST_F(PreviousOwnerTest, AHandoverThatNeverStartedCanBeRevertedLater) {
+  const Allocation writer = HandOverToAnotherNode();
+  Collect(writer.id());
+  Launch(JobWith("g", "/srv/data"));
+  EXPECT_EQ(NodeOf("g"), writer.host_id());
+}
+
+TEST_F(PreviousOwnerTest, AnExistingGroupGoesToTheDataThatItTakesOver) {
+  Launch(BlueBesideStatelessGroup());
   MarkAsRun("blue");
   MarkAsRun("g");
-  const std::string second = NodeOf("g");
-  const std::string has_run = Newest("a").id();
-  ASSERT_NE(second, first);
-  Do("host_eligibility { host_id: '" + first + "' eligible: true }");
-
-  Launch(WithImage(job, "missing"));
-  Obey();
-  Do("garbage { allocations: '" + has_run + "' }");
-  ASSERT_EQ(tables.FindAllocation(has_run), nullptr);
-  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
-  Launch(WithImage(job, "corrected"));
-  EXPECT_EQ(NodeOf("g"), second);
+  ASSERT_NE(NodeOf("g"), NodeOf("blue"));
+  Launch(JobWith("g", "/srv/data"));
+  EXPECT_EQ(NodeOf("g"), NodeOf("blue"));
 }
 
 TEST_F(PreviousOwnerTest, AnUnrelatedPathDoesNotChooseTheNode) {
