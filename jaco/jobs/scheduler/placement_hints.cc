@@ -1,6 +1,7 @@
 #include "jaco/jobs/scheduler/placement_hints.h"
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 
 #include "jaco/jobs/model/dry_run_result.h"
@@ -94,12 +95,6 @@ bool MayHaveData(const JobTables& tables, const Allocation& allocation) {
           (!previous.empty() && tables.FindAllocation(previous) == nullptr));
 }
 
-// A group that hands its data over is stopped instead of updated. It must still
-// stay on its node, for a revert to find the data. `previous` may be null.
-bool WasWriter(const JobTables& tables, const Allocation* previous) {
-  return previous != nullptr && KeepsData(tables.GroupOf(*previous));
-}
-
 Placer::Hints HintsFromOwnPast(const JobTables& tables,
                                const JobVersion& placed, const Group& group,
                                const Vacancy& vacancy) {
@@ -110,8 +105,7 @@ Placer::Hints HintsFromOwnPast(const JobTables& tables,
                                IsGivenUp(group, *previous)))) {
     hints.avoided = vacancy.previous.host;
   } else if (vacancy.cause == CAUSE_UPDATE ||
-             (vacancy.cause == CAUSE_MISSING &&
-              (group.durable() || WasWriter(tables, previous)))) {
+             (vacancy.cause == CAUSE_MISSING && group.durable())) {
     hints.preferred = vacancy.previous.host;
   }
   if (previous == nullptr && !vacancy.is_canary()) return hints;
@@ -135,17 +129,20 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   Placer::Hints hints = HintsFromOwnPast(tables, placed, group, vacancy);
   if (hints.only != nullptr || !hints.inherited.empty()) return hints;
   const Job& job = placed.job();
-  const auto owner = FindPreviousOwner(
-      tables, job, *FindGroup(job, group.name()), vacancy.slot);
-  if (!owner) return hints;
+  const Group& placed_group = *FindGroup(job, group.name());
+  if (!KeepsData(placed_group)) return hints;
+  const auto owner = FindPreviousOwner(tables, job, placed_group, vacancy.slot);
+  const auto own = tables.AllocationsIn(job.id(), group.name(), vacancy.slot);
+  const bool kept_data = !own.empty() && KeepsData(tables.GroupOf(*own.back()));
+  if (!owner && kept_data) return hints;
   // The slot's own data comes first. A later owner on another node may have
   // started empty, and a revert must not follow it.
-  const auto own = tables.AllocationsIn(job.id(), group.name(), vacancy.slot);
-  const auto may_have_data = [&](const Allocation* one) {
-    return MayHaveData(tables, *one);
-  };
-  if (own.empty() ||
-      (HasRun(*owner->allocation) && std::ranges::none_of(own, may_have_data)))
+  for (const Allocation* one : own | std::views::reverse) {
+    if (!MayHaveData(tables, *one)) continue;
+    hints.preferred = &tables.IndexOfHost(one->host_id());
+    return hints;
+  }
+  if (owner && (!kept_data || HasRun(*owner->allocation)))
     hints.preferred = &tables.IndexOfHost(owner->allocation->host_id());
   return hints;
 }

@@ -103,8 +103,8 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
   }
 
   // Runs "g", and gives its path to a "blue" on another node, while "g" stays
-  // in the job. Returns the allocation that has written the path.
-  Allocation HandOverToAnotherNode() {
+  // in the job and moves too. Returns the node of the data.
+  std::string HandOverToAnotherNode() {
     Launch(JobWith("g", "/srv/data"));
     const std::string id = Newest("a").id();
     Job job = BlueBesideStatelessGroup();
@@ -115,14 +115,9 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
     Allocation writer = *tables.FindAllocation(id);
     writer.add_tasks()->set_start_unix_ms(1);
     tables.Put(Allocation(writer));
-    MarkAsRun("g");
     EXPECT_NE(NodeOf("blue"), writer.host_id());
-    return writer;
-  }
-
-  void Collect(const std::string& id) {
-    Do("garbage { allocations: '" + id + "' }");
-    EXPECT_EQ(tables.FindAllocation(id), nullptr);
+    EXPECT_NE(NodeOf("g"), writer.host_id());
+    return writer.host_id();
   }
 
   bool WarnsOfData(const Job& job) const {
@@ -183,7 +178,8 @@ TEST_F(PreviousOwnerTest, AGroupKeepsItsNodeAfterItsLastRunIsCollected) {
   const std::string has_run = Newest("a").id();
   Launch(WithImage(WriterBesideStoppedBlue(), "missing"));
   Obey();
-  Collect(has_run);
+  Do("garbage { allocations: '" + has_run + "' }");
+  ASSERT_EQ(tables.FindAllocation(has_run), nullptr);
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   Launch(WithImage(WriterBesideStoppedBlue(), "corrected"));
   EXPECT_EQ(NodeOf("g"), node);
@@ -199,28 +195,50 @@ TEST_F(PreviousOwnerTest, AGroupKeepsItsNodeIfTheAgentForgetsThatItRan) {
 }
 
 TEST_F(PreviousOwnerTest, ARevertedHandoverReturnsToTheFirstData) {
-  const Allocation writer = HandOverToAnotherNode();
+  const std::string first = HandOverToAnotherNode();
+  MarkAsRun("g");
   MarkAsRun("blue");
   Launch(JobWith("g", "/srv/data"));
-  EXPECT_EQ(NodeOf("g"), writer.host_id());
+  EXPECT_EQ(NodeOf("g"), first);
   Launch(WithImage(JobWith("g", "/srv/data"), "corrected"));
-  EXPECT_EQ(NodeOf("g"), writer.host_id());
+  EXPECT_EQ(NodeOf("g"), first);
 }
 
-TEST_F(PreviousOwnerTest, AHandoverThatNeverStartedCanBeRevertedLater) {
-  const Allocation writer = HandOverToAnotherNode();
-  Collect(writer.id());
+TEST_F(PreviousOwnerTest, AHandoverCanBeRevertedIfNeitherGroupHasStarted) {
+  const std::string first = HandOverToAnotherNode();
   Launch(JobWith("g", "/srv/data"));
-  EXPECT_EQ(NodeOf("g"), writer.host_id());
+  EXPECT_EQ(NodeOf("g"), first);
 }
 
-TEST_F(PreviousOwnerTest, AnExistingGroupGoesToTheDataThatItTakesOver) {
+TEST_F(PreviousOwnerTest, AHandoverCanBeRevertedIfTheNewOwnerHasNotStarted) {
+  const std::string first = HandOverToAnotherNode();
+  MarkAsRun("g");
+  Launch(JobWith("g", "/srv/data"));
+  EXPECT_EQ(NodeOf("g"), first);
+}
+
+// The owner's run may have been garbage-collected after a failed update.
+TEST_F(PreviousOwnerTest, AnExistingGroupFollowsAnOwnerWithoutAKnownRun) {
   Launch(BlueBesideStatelessGroup());
-  MarkAsRun("blue");
   MarkAsRun("g");
   ASSERT_NE(NodeOf("g"), NodeOf("blue"));
   Launch(JobWith("g", "/srv/data"));
   EXPECT_EQ(NodeOf("g"), NodeOf("blue"));
+}
+
+TEST_F(PreviousOwnerTest, TheFirstGroupLeavesRoomForTheSecond) {
+  const auto with_large_tasks = [](Job job) {
+    for (Group& group : *job.mutable_groups())
+      group.mutable_tasks(0)->set_memory_mb(400);
+    return job;
+  };
+  Launch(with_large_tasks(JobWith("g", "/srv/data")));
+  MarkAsRun("g");
+  const std::string first = NodeOf("g");
+  Job job = with_large_tasks(BlueBesideStatelessGroup());
+  job.mutable_groups()->SwapElements(0, 1);
+  Launch(job);
+  EXPECT_EQ(NodeOf("blue"), first);
 }
 
 TEST_F(PreviousOwnerTest, AnUnrelatedPathDoesNotChooseTheNode) {
