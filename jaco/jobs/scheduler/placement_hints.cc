@@ -86,12 +86,15 @@ bool IsGivenUp(const Group& group, const Allocation& previous) {
 }
 
 // Returns true if the allocation may have written data that its group keeps.
-// Nothing is known of a lost allocation's tasks, nor of a predecessor that has
-// been garbage-collected.
+// Nothing is known of the tasks that an agent has lost, nor of a predecessor
+// that has been garbage-collected.
 bool MayHaveData(const JobTables& tables, const Allocation& allocation) {
+  const Host* host = tables.FindHost(allocation.host_id());
+  const bool is_forgotten = allocation.status() == CLIENT_STATUS_LOST &&
+                            host != nullptr && IsReady(*host);
   const std::string& previous = allocation.previous_id();
   return KeepsData(tables.GroupOf(allocation)) &&
-         (HasRun(allocation) || allocation.status() == CLIENT_STATUS_LOST ||
+         (HasRun(allocation) || is_forgotten ||
           (!previous.empty() && tables.FindAllocation(previous) == nullptr));
 }
 
@@ -139,7 +142,11 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
   // started empty, and a revert must not follow it.
   for (const Allocation* one : own | std::views::reverse) {
     if (!MayHaveData(tables, *one)) continue;
-    hints.preferred = &tables.IndexOfHost(one->host_id());
+    // Without a handover, the operator may have moved the data with the group.
+    if (owner ||
+        HandsOverVolume(tables.VersionOf(*one).job(),
+                        tables.VersionOf(*own.back()).job(), group.name()))
+      hints.preferred = &tables.IndexOfHost(one->host_id());
     return hints;
   }
   if (owner && (!kept_data || HasRun(*owner->allocation)))

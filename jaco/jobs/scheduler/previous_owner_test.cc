@@ -217,6 +217,29 @@ TEST_F(PreviousOwnerTest, AHandoverCanBeRevertedIfTheNewOwnerHasNotStarted) {
   EXPECT_EQ(NodeOf("g"), first);
 }
 
+TEST_F(PreviousOwnerTest, ARenameThatIsLostBeforeItStartsGoesToTheData) {
+  const std::string first = RenameOntoAnotherNode();
+  Do("expiries { silent_hosts: '" + NodeOf("g") + "' }");
+  Settle();
+  EXPECT_EQ(NodeOf("g"), first);
+}
+
+TEST_F(PreviousOwnerTest, AGroupThatMovedWhileReadOnlyKeepsItsNewNode) {
+  Launch(JobWith("g", "source: 'data'"));
+  MarkAsRun("g");
+  const std::string first = NodeOf("g");
+  Do("host_eligibility { host_id: '" + first + "' }");
+  Launch(JobWith("g", "source: 'data' read_only: true"));
+  const std::string second = NodeOf("g");
+  ASSERT_NE(second, first);
+  Do("host_eligibility { host_id: '" + first + "' eligible: true }");
+  const std::string reader = Newest("a").id();
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  Launch(JobWith("g", "source: 'data'"));
+  ASSERT_NE(Newest("a").id(), reader);
+  EXPECT_EQ(NodeOf("g"), second);
+}
+
 // The owner's run may have been garbage-collected after a failed update.
 TEST_F(PreviousOwnerTest, AnExistingGroupFollowsAnOwnerWithoutAKnownRun) {
   Launch(BlueBesideStatelessGroup());
