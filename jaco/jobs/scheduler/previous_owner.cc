@@ -93,7 +93,7 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
   const Places unused =
       last == nullptr ? wanted : Without(wanted, &tables.GroupOf(*last), slot);
   // This keeps an ordinary update from looking at every other group.
-  if (unused.empty() && IsLive(*last)) return std::nullopt;
+  if (unused.empty() && IsLive(*last) && HasRun(*last)) return std::nullopt;
   std::optional<PreviousOwner> owner;
   for (const auto& [name, index] : tables.IndexOfJob(job.id()).groups) {
     if (name == group.name()) continue;
@@ -112,6 +112,20 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
     }
   }
   return owner;
+}
+
+bool AwaitsNewOwner(const JobTables& tables, const Allocation& allocation) {
+  const JobVersion* current = tables.FindCurrent(allocation.job_id());
+  if (current == nullptr || !HasRun(allocation) ||
+      !KeepsData(tables.GroupOf(allocation)))
+    return false;
+  const Job& job = current->job();
+  return std::ranges::any_of(job.groups(), [&](const Group& group) {
+    if (allocation.slot() >= group.count() || IsOnEveryHost(job, group))
+      return false;
+    const auto owner = FindPreviousOwner(tables, job, group, allocation.slot());
+    return owner && owner->allocation == &allocation;
+  });
 }
 
 }  // namespace jaco::jobs

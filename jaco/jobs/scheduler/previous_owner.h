@@ -31,6 +31,11 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
                                                const Group& group,
                                                uint32_t slot);
 
+// Returns true if the allocation has written data that its job now gives to a
+// group which has not started with it. A revert needs it to find that data, so
+// the leader does not propose it for deletion.
+bool AwaitsNewOwner(const JobTables& tables, const Allocation& allocation);
+
 }  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_SCHEDULER_PREVIOUS_OWNER_H_

@@ -5,6 +5,7 @@
 
 #include "jaco/jobs/health/job_health.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/scheduler/previous_owner.h"
 #include "jaco/jobs/state/garbage.h"
 
 namespace jaco::jobs {
@@ -40,7 +41,8 @@ void KeepForFallbacks(const JobTables& tables, int64_t wall_ms,
     const Allocation& allocation = *tables.FindAllocation(id);
     return HoldsRescheduleAttempts(tables, allocation, wall_ms) ||
            HoldsFallbackSlot(tables, allocation) ||
-           RulesOutFallback(tables, allocation);
+           RulesOutFallback(tables, allocation) ||
+           AwaitsNewOwner(tables, allocation);
   };
   ids.erase(std::remove_if(ids.begin(), ids.end(), is_kept), ids.end());
 }

@@ -36,5 +36,37 @@ TEST(CollectorTest, KeepsTheLatestFailedRunOfAPeriodicJob) {
   EXPECT_EQ(collect().jobs_size(), 2);
 }
 
+TEST(CollectorTest, KeepsAWriterUntilTheGroupThatTakesItsDataHasStarted) {
+  testing::JobRig rig;
+  rig.AddHostWith(
+      "attributes { key: 'driver.docker' value: '1' } "
+      "attributes { key: 'jaco.agent_level' value: '10' } "
+      "attributes { key: 'jaco.allow_host_paths' value: 'true' }");
+  Job job = testing::WithTask(
+      testing::JobOf("a", 1),
+      "driver: 'docker' image: 'i' container { network_mode: 'host' "
+      "mounts { kind: KIND_BIND source: '/srv/data' target: '/d' } }");
+  rig.Launch(job);
+  const std::string writer = rig.Newest("a").id();
+  job.mutable_groups(0)->set_name("blue");
+  rig.Launch(job);
+  const std::string has_run = " tasks { name: 't' start_unix_ms: 1 }";
+  rig.Report(rig.Newest("a"), "status: CLIENT_STATUS_COMPLETE" + has_run);
+  const auto collected_allocations = [&] {
+    const server::JobOptions options;
+    Collector collector(options, Instant());
+    collector.Force();
+    Garbage all;
+    do {
+      all.MergeFrom(collector.Next(rig.tables, Instant(), rig.now_ms));
+    } while (collector.IsBusy());
+    return all.allocations();
+  };
+  EXPECT_THAT(collected_allocations(), ::testing::IsEmpty());
+  rig.Report(*rig.tables.AllocationsIn("a", "blue", 0).back(),
+             "status: CLIENT_STATUS_RUNNING" + has_run);
+  EXPECT_THAT(collected_allocations(), ::testing::ElementsAre(writer));
+}
+
 }  // namespace
 }  // namespace jaco::jobs
