@@ -144,8 +144,7 @@ Placer::Hints HintsFor(const JobTables& tables, const JobVersion& placed,
     if (!MayHaveData(tables, *one)) continue;
     // Without a handover, the operator may have moved the data with the group.
     if (owner ||
-        HandsOverVolume(tables.VersionOf(*one).job(),
-                        tables.VersionOf(*own.back()).job(), group.name()))
+        !NewOwners(tables, tables.VersionOf(*own.back()).job(), *one).empty())
       hints.preferred = &tables.IndexOfHost(one->host_id());
     return hints;
   }

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/mounts.h"
@@ -114,18 +115,33 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
   return owner;
 }
 
+std::vector<const Group*> NewOwners(const JobTables& tables, const Job& job,
+                                    const Allocation& allocation) {
+  const uint32_t slot = allocation.slot();
+  const Places given_up =
+      Without(WrittenPlaces(&tables.GroupOf(allocation), slot),
+              FindGroup(job, allocation.group()), slot);
+  std::vector<const Group*> owners;
+  if (given_up.empty()) return owners;
+  for (const Group& group : job.groups()) {
+    if (slot < group.count() && !IsOnEveryHost(job, group) &&
+        !PathGivenUp(tables, job, allocation, WrittenPlaces(&group, slot))
+             .empty())
+      owners.push_back(&group);
+  }
+  return owners;
+}
+
 bool AwaitsNewOwner(const JobTables& tables, const Allocation& allocation) {
   const JobVersion* current = tables.FindCurrent(allocation.job_id());
-  if (current == nullptr || !HasRun(allocation) ||
-      !KeepsData(tables.GroupOf(allocation)))
-    return false;
+  if (current == nullptr || !HasRun(allocation)) return false;
   const Job& job = current->job();
-  return std::ranges::any_of(job.groups(), [&](const Group& group) {
-    if (allocation.slot() >= group.count() || IsOnEveryHost(job, group))
-      return false;
-    const auto owner = FindPreviousOwner(tables, job, group, allocation.slot());
-    return owner && owner->allocation == &allocation;
-  });
+  return std::ranges::any_of(
+      NewOwners(tables, job, allocation), [&](const Group* group) {
+        const auto owner =
+            FindPreviousOwner(tables, job, *group, allocation.slot());
+        return owner && owner->allocation == &allocation;
+      });
 }
 
 }  // namespace jaco::jobs

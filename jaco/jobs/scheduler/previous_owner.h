@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
@@ -30,6 +31,11 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
                                                const Job& job,
                                                const Group& group,
                                                uint32_t slot);
+
+// Returns the groups of `job` that take over a path or a static volume which
+// the allocation's group writes.
+std::vector<const Group*> NewOwners(const JobTables& tables, const Job& job,
+                                    const Allocation& allocation);
 
 // Returns true if the allocation has written data that its job now gives to a
 // group which has not started with it. A revert needs it to find that data, so

@@ -51,8 +51,8 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
     return job;
   }
 
-  static Job BlueBesideStatelessGroup() {
-    Job job = JobWith("blue", "/srv/data");
+  static Job BlueBesideStatelessGroup(const std::string& place = "/srv/data") {
+    Job job = JobWith("blue", place);
     *job.add_groups() = testing::JobOf("a", 1).groups(0);
     return job;
   }
@@ -104,11 +104,11 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
 
   // Runs "g", and gives its path to a "blue" on another node, while "g" stays
   // in the job and moves too. Returns the node of the data.
-  std::string HandOverToAnotherNode() {
-    Launch(JobWith("g", "/srv/data"));
+  std::string HandOverToAnotherNode(const std::string& place = "/srv/data") {
+    Launch(JobWith("g", place));
     const std::string id = Newest("a").id();
-    Job job = BlueBesideStatelessGroup();
-    *job.mutable_groups(0)->add_constraints() = testing::Parsed<Constraint>(
+    Job job = BlueBesideStatelessGroup(place);
+    *job.add_constraints() = testing::Parsed<Constraint>(
         "left: '${node.unique.id}' operand: '!=' right: '" + NodeOf("g") + "'");
     Launch(job);
     Obey();
@@ -207,6 +207,12 @@ TEST_F(PreviousOwnerTest, ARevertedHandoverReturnsToTheFirstData) {
 TEST_F(PreviousOwnerTest, AHandoverCanBeRevertedIfNeitherGroupHasStarted) {
   const std::string first = HandOverToAnotherNode();
   Launch(JobWith("g", "/srv/data"));
+  EXPECT_EQ(NodeOf("g"), first);
+}
+
+TEST_F(PreviousOwnerTest, AHandoverOfAStaticVolumeCanBeReverted) {
+  const std::string first = HandOverToAnotherNode("source: 'data'");
+  Launch(JobWith("g", "source: 'data'"));
   EXPECT_EQ(NodeOf("g"), first);
 }
 
