@@ -17,16 +17,21 @@ namespace {
 
 using Places = std::set<std::string>;
 
-// Returns the paths that the slot writes, and the names of its `volume` blocks'
-// sources. `group` may be null.
-Places WrittenPlaces(const Group* group, uint32_t slot) {
-  if (group == nullptr || group->count() == 0) return {};
-  Places places = WrittenDataPaths(*group);
-  for (const VolumeBinding& wanted : WantedVolumes(*group, slot)) {
+// Returns the paths that the slot writes when it runs, and the names of its
+// `volume` blocks' sources.
+Places WantedPlaces(const Group& group, uint32_t slot) {
+  Places places = WrittenDataPaths(group);
+  for (const VolumeBinding& wanted : WantedVolumes(group, slot)) {
     if (!wanted.request().empty() && !wanted.read_only())
       places.insert(wanted.name());
   }
   return places;
+}
+
+// A group that is null or scaled to 0 writes nothing.
+Places WrittenPlaces(const Group* group, uint32_t slot) {
+  if (group == nullptr || group->count() == 0) return {};
+  return WantedPlaces(*group, slot);
 }
 
 Places Without(Places places, const Group* group, uint32_t slot) {
@@ -84,7 +89,7 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
                                                const Job& job,
                                                const Group& group,
                                                uint32_t slot) {
-  const Places wanted = WrittenPlaces(&group, slot);
+  const Places wanted = WantedPlaces(group, slot);
   if (wanted.empty()) return std::nullopt;
   const auto own = tables.AllocationsIn(job.id(), group.name(), slot);
   const Allocation* last = nullptr;
@@ -123,13 +128,16 @@ std::vector<const Group*> NewOwners(const JobTables& tables, const Job& job,
               FindGroup(job, allocation.group()), slot);
   std::vector<const Group*> owners;
   if (given_up.empty()) return owners;
+  const Job& before = tables.VersionOf(allocation).job();
+  std::vector<const Group*> scaled_down;
   for (const Group& group : job.groups()) {
-    if (slot < group.count() && !IsOnEveryHost(job, group) &&
-        !PathGivenUp(tables, job, allocation, WrittenPlaces(&group, slot))
-             .empty())
-      owners.push_back(&group);
+    if (group.name() == allocation.group()) continue;
+    const Places taken = Without(WantedPlaces(group, slot),
+                                 FindGroup(before, group.name()), slot);
+    if (!PathGivenUp(tables, job, allocation, taken).empty())
+      (slot < group.count() ? owners : scaled_down).push_back(&group);
   }
-  return owners;
+  return owners.empty() ? scaled_down : owners;
 }
 
 bool AwaitsNewOwner(const JobTables& tables, const Allocation& allocation) {
@@ -138,6 +146,7 @@ bool AwaitsNewOwner(const JobTables& tables, const Allocation& allocation) {
   const Job& job = current->job();
   return std::ranges::any_of(
       NewOwners(tables, job, allocation), [&](const Group* group) {
+        if (IsOnEveryHost(job, *group)) return false;
         const auto owner =
             FindPreviousOwner(tables, job, *group, allocation.slot());
         return owner && owner->allocation == &allocation;

@@ -33,7 +33,8 @@ std::optional<PreviousOwner> FindPreviousOwner(const JobTables& tables,
                                                uint32_t slot);
 
 // Returns the groups of `job` that take over a path or a static volume which
-// the allocation's group writes.
+// the allocation's group writes. Groups that are scaled down count only if no
+// other does.
 std::vector<const Group*> NewOwners(const JobTables& tables, const Job& job,
                                     const Allocation& allocation);
 

@@ -1,5 +1,7 @@
 // Tests groups that take over a path or a static volume of another group.
 
+#include "jaco/jobs/scheduler/previous_owner.h"
+
 #include <string>
 #include <utility>
 
@@ -14,6 +16,8 @@ namespace {
 
 using ::testing::Contains;
 using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
 
 // Each node has the static volume "data" at /srv/data.
 class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
@@ -69,10 +73,13 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
     return tables.AllocationsIn("a", group, 0).back()->host_id();
   }
 
-  void MarkAsRun(const std::string& group) {
-    Allocation allocation = *tables.AllocationsIn("a", group, 0).back();
+  void MarkAsRun(Allocation allocation) {
     allocation.add_tasks()->set_start_unix_ms(1);
     tables.Put(std::move(allocation));
+  }
+
+  void MarkAsRun(const std::string& group) {
+    MarkAsRun(*tables.AllocationsIn("a", group, 0).back());
   }
 
   // Runs "blue", and renames it to "g" while its node is ineligible. Returns
@@ -112,9 +119,8 @@ class PreviousOwnerTest : public ::testing::Test, public testing::JobRig {
         "left: '${node.unique.id}' operand: '!=' right: '" + NodeOf("g") + "'");
     Launch(job);
     Obey();
-    Allocation writer = *tables.FindAllocation(id);
-    writer.add_tasks()->set_start_unix_ms(1);
-    tables.Put(Allocation(writer));
+    const Allocation writer = *tables.FindAllocation(id);
+    MarkAsRun(writer);
     EXPECT_NE(NodeOf("blue"), writer.host_id());
     EXPECT_NE(NodeOf("g"), writer.host_id());
     return writer.host_id();
@@ -221,6 +227,45 @@ TEST_F(PreviousOwnerTest, AHandoverCanBeRevertedIfTheNewOwnerHasNotStarted) {
   MarkAsRun("g");
   Launch(JobWith("g", "/srv/data"));
   EXPECT_EQ(NodeOf("g"), first);
+}
+
+TEST_F(PreviousOwnerTest, AHandoverCanBeRevertedAfterScalingTheNewOwnerDown) {
+  const std::string first = HandOverToAnotherNode();
+  Job job = tables.FindCurrent("a")->job();
+  job.mutable_groups(0)->set_count(0);
+  Launch(job);
+  Launch(JobWith("g", "/srv/data"));
+  EXPECT_EQ(NodeOf("g"), first);
+}
+
+TEST_F(PreviousOwnerTest, AWriterDoesNotAwaitAStoppedGroupBesideTheNewOwner) {
+  Job job = WriterBesideStoppedBlue();
+  Launch(job);
+  job.mutable_groups(0)->set_name("red");
+  Launch(job);
+  Obey();
+  MarkAsRun("g");
+  EXPECT_TRUE(AwaitsNewOwner(tables, Newest("a")));
+  MarkAsRun("red");
+  EXPECT_FALSE(AwaitsNewOwner(tables, Newest("a")));
+}
+
+TEST_F(PreviousOwnerTest, AGroupThatHasSharedTheDataIsNoNewOwner) {
+  Job job = WriterBesideStoppedBlue();
+  job.mutable_groups(1)->set_count(1);
+  Launch(job);
+  EXPECT_THAT(NewOwners(tables, BlueBesideStatelessGroup(), Newest("a")),
+              IsEmpty());
+}
+
+TEST_F(PreviousOwnerTest, AGroupOnEveryNodeIsANewOwnerThatNobodyAwaits) {
+  Launch(JobWith("g", "/srv/data"));
+  Job job = JobWith("blue", "/srv/data");
+  job.mutable_groups(0)->set_every_node(true);
+  Launch(job);
+  MarkAsRun("g");
+  EXPECT_THAT(NewOwners(tables, job, Newest("a")), SizeIs(1));
+  EXPECT_FALSE(AwaitsNewOwner(tables, Newest("a")));
 }
 
 TEST_F(PreviousOwnerTest, ARenameThatIsLostBeforeItStartsGoesToTheData) {

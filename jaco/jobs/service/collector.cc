@@ -34,8 +34,8 @@ int64_t ChangedAt(const JobTables& tables, const JobRecord& job) {
   return last;
 }
 
-void KeepForFallbacks(const JobTables& tables, int64_t wall_ms,
-                      Garbage& garbage) {
+void KeepAllocationsInUse(const JobTables& tables, int64_t wall_ms,
+                          Garbage& garbage) {
   auto& ids = *garbage.mutable_allocations();
   const auto is_kept = [&](const std::string& id) {
     const Allocation& allocation = *tables.FindAllocation(id);
@@ -74,7 +74,7 @@ Garbage Collector::Next(const JobTables& tables, Instant now, int64_t wall_ms) {
     case Stage::kAllocations:
       Search(tables, tables.allocations(), before(options_.keep_allocations),
              garbage.mutable_allocations());
-      KeepForFallbacks(tables, wall_ms, garbage);
+      KeepAllocationsInUse(tables, wall_ms, garbage);
       break;
     case Stage::kEvaluations:
       Search(tables, tables.evaluations(), before(options_.keep_allocations),

@@ -63,9 +63,15 @@ TEST(CollectorTest, KeepsAWriterUntilTheGroupThatTakesItsDataHasStarted) {
     return all.allocations();
   };
   EXPECT_THAT(collected_allocations(), ::testing::IsEmpty());
+  job.mutable_groups(0)->set_count(0);
+  rig.Launch(job);
+  rig.Obey();
+  EXPECT_THAT(collected_allocations(), ::testing::IsEmpty());
+  job.mutable_groups(0)->set_count(1);
+  rig.Launch(job);
   rig.Report(*rig.tables.AllocationsIn("a", "blue", 0).back(),
              "status: CLIENT_STATUS_RUNNING" + has_run);
-  EXPECT_THAT(collected_allocations(), ::testing::ElementsAre(writer));
+  EXPECT_THAT(collected_allocations(), ::testing::Contains(writer));
 }
 
 }  // namespace
