@@ -63,6 +63,8 @@ TEST(CollectorTest, KeepsAWriterUntilTheGroupThatTakesItsDataHasStarted) {
     return all.allocations();
   };
   EXPECT_THAT(collected_allocations(), ::testing::IsEmpty());
+  const std::string stopped =
+      rig.tables.AllocationsIn("a", "blue", 0).back()->id();
   job.mutable_groups(0)->set_count(0);
   rig.Launch(job);
   rig.Obey();
@@ -71,7 +73,8 @@ TEST(CollectorTest, KeepsAWriterUntilTheGroupThatTakesItsDataHasStarted) {
   rig.Launch(job);
   rig.Report(*rig.tables.AllocationsIn("a", "blue", 0).back(),
              "status: CLIENT_STATUS_RUNNING" + has_run);
-  EXPECT_THAT(collected_allocations(), ::testing::Contains(writer));
+  EXPECT_THAT(collected_allocations(),
+              ::testing::UnorderedElementsAre(writer, stopped));
 }
 
 }  // namespace
